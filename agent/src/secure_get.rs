@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use hyper::Response;
 use hyper::body::Bytes;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
 use crate::certificates::Certificates;
@@ -21,7 +22,14 @@ pub(crate) async fn secure_get(
     path: &str,
     within: Duration,
 ) -> anyhow::Result<Response<Bytes>> {
-    let work = async { ask_for(&mut connect(certificates, host).await?, host, path).await };
+    let work = async {
+        ask_for(
+            &mut HttpConnection::open(connect(certificates, host).await?).await?,
+            host,
+            path,
+        )
+        .await
+    };
     tokio::time::timeout(within, work).await?
 }
 
@@ -51,7 +59,7 @@ impl KeptConnections {
                 self.keep(host, kept);
                 return Ok(answer);
             }
-            let mut new = connect(certificates, host).await?;
+            let mut new = HttpConnection::open(connect(certificates, host).await?).await?;
             let answer = ask_for(&mut new, host, path).await?;
             self.keep(host, new);
             Ok(answer)
@@ -75,11 +83,15 @@ impl KeptConnections {
     }
 }
 
-async fn connect(certificates: &Certificates, host: &str) -> anyhow::Result<HttpConnection> {
+/// Connects, with TLS if there are certificates.
+pub(crate) async fn connect(
+    certificates: &Certificates,
+    host: &str,
+) -> anyhow::Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<>> {
     let stream = TcpStream::connect(host).await?;
     // Else the request waits behind the end of the handshake for an acknowledgement that is delayed by 40 ms.
     stream.set_nodelay(true)?;
-    Ok(HttpConnection::open(certificates.connect(stream).await?).await?)
+    Ok(certificates.connect(stream).await?)
 }
 
 #[cfg(test)]

@@ -42,6 +42,9 @@ autoCompactionRetention: ""
 # Compacts sooner if history would fill the space quota.
 earlyCompaction: true
 
+# Standard, or Assisted for leader changes that fail no write. Read docs/guides/leader-changes.md first.
+leaderChange: Standard
+
 # Log level of etcd. Empty means info.
 logLevel: ""
 

@@ -11,6 +11,7 @@ mod defragmentation;
 mod exit_reason;
 #[cfg(test)]
 pub(crate) mod mock_etcd;
+mod peer_port;
 mod pending;
 mod quota;
 mod request_limits;
@@ -24,15 +25,17 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use etcd_client::{AlarmAction, AlarmType, Client, ConnectOptions, DowngradeOptions, GetOptions};
+use etcd_client::{AlarmAction, AlarmType, Client, ConnectOptions, DowngradeOptions, GetOptions, StatusResponse};
 use muster_api::protocol::names::Names;
 use muster_api::values::version::MinorVersion;
+use muster_membership::leader_change::RaftStatus;
 use muster_membership::{ClusterId, EtcdStatus, Identity, Member, MemberId, MemberList, Seat};
 use prometheus_client::metrics::counter::Counter;
 
 use crate::certificates::Certificates;
 use crate::request_counts::RequestCounts;
 pub(crate) use exit_reason::{exit_reason, is_disk_full};
+pub(crate) use peer_port::PeerPort;
 pub(crate) use quota::{DatabaseUsage, ListedMember};
 pub(crate) use requests::PendingRequests;
 pub(crate) use session::Session;
@@ -247,11 +250,7 @@ impl Etcd {
         }
     }
 
-    /// Reads Status.
-    ///
-    /// # Errors
-    /// No answer.
-    pub(crate) async fn status(&self, url: &str, within: Duration) -> Result<StatusAnswer, Failure> {
+    async fn read_status(&self, url: &str, within: Duration) -> Result<(EtcdStatus, StatusResponse), Failure> {
         let answer = self
             .ask(url, within, |mut client| async move { client.status().await })
             .await?;
@@ -267,6 +266,29 @@ impl Etcd {
             learner: answer.is_learner(),
             applied: answer.raft_applied_index(),
         };
+        Ok((status, answer))
+    }
+
+    /// Reads raft's part of `Status`.
+    ///
+    /// # Errors
+    /// There is no response.
+    pub(crate) async fn raft_status(&self, url: &str, within: Duration) -> Result<RaftStatus, Failure> {
+        let (status, answer) = self.read_status(url, within).await?;
+        Ok(RaftStatus {
+            status,
+            term: answer.raft_term(),
+            committed: answer.raft_index(),
+            version: MinorVersion::of(answer.version()).map(|it| (it.0, it.1)),
+        })
+    }
+
+    /// Reads `Status`.
+    ///
+    /// # Errors
+    /// There is no response.
+    pub(crate) async fn status(&self, url: &str, within: Duration) -> Result<StatusAnswer, Failure> {
+        let (status, answer) = self.read_status(url, within).await?;
         Ok(StatusAnswer {
             status,
             release: EtcdVersion {

@@ -12,6 +12,7 @@ use kube::{Resource, ResourceExt};
 use muster_api::crd::cluster::is_etcd_cluster;
 use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::defragmentation::Defragmentation;
+use muster_api::crd::leader_change::LeaderChange;
 use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::protocol::birth::rollback;
 use muster_api::protocol::declared_users;
@@ -40,6 +41,7 @@ pub(crate) struct WorkloadReader {
     /// The EtcdCluster, or else the StatefulSet.
     subject: watch::Sender<Option<ObjectReference>>,
     is_of_chart: watch::Sender<bool>,
+    leader_change: watch::Sender<LeaderChange>,
     replicas: watch::Sender<Option<u32>>,
     /// The operator's question for a newer member list, as seen last.
     question: watch::Sender<Option<String>>,
@@ -77,6 +79,7 @@ impl WorkloadReader {
             owner: Mutex::default(),
             cluster: watch::Sender::new(None),
             subject: watch::Sender::new(None),
+            leader_change: watch::Sender::default(),
             is_of_chart: watch::Sender::new(false),
             replicas: watch::Sender::new(None),
             question: watch::Sender::new(None),
@@ -103,6 +106,10 @@ impl WorkloadReader {
     /// Whether the etcd chart runs this cluster.
     pub(crate) fn is_of_chart(&self) -> bool {
         *self.is_of_chart.borrow()
+    }
+
+    pub(crate) fn leader_change(&self) -> LeaderChange {
+        *self.leader_change.borrow()
     }
 
     /// The StatefulSet's replicas, as seen last.
@@ -286,6 +293,7 @@ impl WorkloadReader {
         self.early_compaction.send_replace(EarlyCompaction::of(set));
         self.defragmentation.send_replace(Defragmentation::of(set));
         self.slow_disk_policy.send_replace(SlowDiskPolicy::of(set));
+        self.leader_change.send_replace(LeaderChange::of(set));
         self.rolls.send_replace(set.rolls());
         self.size_limit.send_replace(set.size_limit());
         let subject = Some(subject(set));

@@ -12,6 +12,7 @@ mod agent;
 mod clock;
 mod context;
 pub(crate) mod install;
+mod leadership;
 mod maintenance;
 mod member;
 mod metrics;

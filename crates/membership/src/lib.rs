@@ -40,6 +40,7 @@
 //!           │                                  └─ outage                    there is no leader
 //!           └─ recovery/  a new cluster replaces the old one: after quorum loss, or in a rollback
 //!   quorum, transferee, rejoin, backoff, advice, timing    shared by these
+//!   leader_change the raft messages of an assisted leader change, which the agent asks for step by step
 //! ```
 //!
 //! Most stages are a list of preconditions that returns `Result<Draft, Draft>`; a `Draft` is an unfinished [`Decision`].
@@ -69,6 +70,7 @@
 mod advice;
 mod backoff;
 mod decide;
+pub mod leader_change;
 pub mod quorum;
 mod recovery;
 mod rejoin;

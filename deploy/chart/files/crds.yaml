@@ -1370,6 +1370,13 @@ spec:
                         "helm.toolkit.fluxcd.io/", "kapp.k14s.io/", "meta.helm.sh/",
                         "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
                 type: object
+              leaderChange:
+                description: How etcd's leader changes.
+                enum:
+                - Standard
+                - Assisted
+                nullable: true
+                type: string
               logFormat:
                 description: |-
                   Format of the logs of Muster's programs in the cluster's pods, Jobs and archiver. etcd always logs JSON. Changing this

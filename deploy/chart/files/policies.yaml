@@ -58,21 +58,23 @@ spec:
       oldObject.spec.imagePullSecrets) && has(object.spec.inheritedMetadata) ==
       has(oldObject.spec.inheritedMetadata) && (!has(object.spec.inheritedMetadata) ||
       object.spec.inheritedMetadata == oldObject.spec.inheritedMetadata) &&
+      has(object.spec.leaderChange) == has(oldObject.spec.leaderChange) && (!has(object.spec.leaderChange)
+      || object.spec.leaderChange == oldObject.spec.leaderChange) &&
       has(object.spec.logFormat) == has(oldObject.spec.logFormat) && (!has(object.spec.logFormat) ||
       object.spec.logFormat == oldObject.spec.logFormat) && has(object.spec.network) ==
       has(oldObject.spec.network) && (!has(object.spec.network) || object.spec.network ==
       oldObject.spec.network) && has(object.spec.paused) == has(oldObject.spec.paused)
       && (!has(object.spec.paused) || object.spec.paused == oldObject.spec.paused) &&
-      has(object.spec.podDisruptionBudget) == has(oldObject.spec.podDisruptionBudget) &&
-      (!has(object.spec.podDisruptionBudget) || object.spec.podDisruptionBudget ==
+      has(object.spec.podDisruptionBudget) == has(oldObject.spec.podDisruptionBudget)
+      && (!has(object.spec.podDisruptionBudget) || object.spec.podDisruptionBudget ==
       oldObject.spec.podDisruptionBudget) && has(object.spec.podTemplate) ==
-      has(oldObject.spec.podTemplate) && (!has(object.spec.podTemplate) || object.spec.podTemplate ==
-      oldObject.spec.podTemplate) && has(object.spec.repository) ==
+      has(oldObject.spec.podTemplate) && (!has(object.spec.podTemplate) || object.spec.podTemplate
+      == oldObject.spec.podTemplate) && has(object.spec.repository) ==
       has(oldObject.spec.repository) && (!has(object.spec.repository) || object.spec.repository ==
       oldObject.spec.repository) && has(object.spec.resources) ==
       has(oldObject.spec.resources) && (!has(object.spec.resources) || object.spec.resources ==
-      oldObject.spec.resources) && has(object.spec.revisionScale) == has(oldObject.spec.revisionScale) &&
-      (!has(object.spec.revisionScale) || object.spec.revisionScale ==
+      oldObject.spec.resources) && has(object.spec.revisionScale) == has(oldObject.spec.revisionScale)
+      && (!has(object.spec.revisionScale) || object.spec.revisionScale ==
       oldObject.spec.revisionScale) && has(object.spec.scheduling) == has(oldObject.spec.scheduling)
       && (!has(object.spec.scheduling) || object.spec.scheduling ==
       oldObject.spec.scheduling) && has(object.spec.service) == has(oldObject.spec.service) &&

@@ -18,6 +18,9 @@ spec:
   imagePullSecrets: {{ include "muster-etcd.pullSecrets" . }}
   etcdOptions: {{ toJson $etcd.options }}
   earlyCompaction: {{ ternary "Enabled" "Disabled" .Values.earlyCompaction }}
+  {{- if eq (toString .Values.leaderChange) "Assisted" }}
+  leaderChange: Assisted
+  {{- end }}
   {{- if eq (toString .Values.logFormat) "json" }}
   logFormat: JSON
   {{- end }}

@@ -14,6 +14,9 @@ metadata:
     {{- /* The operator could not remove an annotation that Helm owns. */}}
     {{- if not .Values.handOver }}
     etcd.etcd.io/early-compaction: {{ ternary "Enabled" "Disabled" .Values.earlyCompaction }}
+    {{- if eq (toString .Values.leaderChange) "Assisted" }}
+    etcd.etcd.io/leader-change: Assisted
+    {{- end }}
     {{- end }}
 spec:
   replicas: {{ int .Values.replicaCount }}

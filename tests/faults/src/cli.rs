@@ -10,6 +10,7 @@ use crate::cases::matrix::cases;
 use crate::cases::step::STEPS;
 use crate::cases::table::table;
 use crate::defragmentation::{self, shrink};
+use crate::leader_change;
 use crate::run::{Plan, run};
 use crate::slow_disk;
 
@@ -28,6 +29,8 @@ enum Command {
     Defragmentation(defragmentation::Plan),
     /// Slows disks down, and measures when leadership moves and how long writes take.
     SlowDisk(slow_disk::Plan),
+    /// Kills and starves leaders, with and without assisted leader changes.
+    LeaderChange(leader_change::Plan),
     /// Prints the steps, the faults, and the cases' names.
     List,
     /// Prints the coverage table as it is meant.
@@ -41,6 +44,7 @@ pub(crate) fn main() -> Result<ExitCode> {
         Command::Run(plan) => return run(plan),
         Command::Defragmentation(plan) => return shrink(&plan),
         Command::SlowDisk(plan) => return slow_disk::bench(&plan),
+        Command::LeaderChange(plan) => return leader_change::bench(&plan),
         Command::List => list(),
         Command::Table => print!("{}", table(&[])),
     }

@@ -13,11 +13,13 @@
 //! Whatever happens between two parts passes the gate, where a case can hold it,
 //! strike, and let it go on or be lost. README.md tells more.
 
+mod bench;
 mod cases;
 mod cli;
 mod cluster;
 mod defragmentation;
 mod fake_kubernetes;
+mod leader_change;
 mod run;
 mod slow_disk;
 mod stage;

@@ -2,7 +2,6 @@
 //!
 //! A tracer holds back the result of each fsync, as `testbed fault slow-disk` does. Leader changes are counted by the raft term.
 
-use std::path::Path;
 use std::process::ExitCode;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -10,23 +9,16 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use futures::future::try_join_all;
 use muster_api::crd::slow_disk::SlowDiskPolicy;
-use muster_api::protocol::birth::BirthRecord;
-use muster_test_support::free_space::sizes_and_terms;
-use rustix::process::Signal;
 use tokio::process::{Child, Command};
 use tokio::time::sleep;
 
+use crate::bench::{LEADER, SIZE, start, term, throttle, with_kit};
 use crate::cluster::writer::{check_writes, start_writer};
 use crate::cluster::{Cluster, etcd, judge};
 use crate::fake_kubernetes::CLUSTER;
-use crate::fake_kubernetes::pod::bring_programs;
-use crate::run::{Kit, certificates, enter, etcdctl, keep_evidence};
-use crate::stage::apart;
+use crate::run::keep_evidence;
 use crate::wait::{secs, until};
 
-const SIZE: u32 = 3;
-/// The seat that leads at first.
-const LEADER: u32 = 2;
 /// The milliseconds that a slow disk adds to each fsync.
 const DELAY: u32 = 200;
 /// The time in which the agents must react.
@@ -62,19 +54,11 @@ enum Part {
 
 /// Runs each part on a new cluster.
 pub(crate) fn bench(plan: &Plan) -> Result<ExitCode> {
-    if let Some(code) = enter(&[&plan.etcd])? {
-        return Ok(code);
-    }
-    let own = std::env::current_exe()?;
-    let programs = bring_programs(own.parent().context("a program in a folder")?, &etcdctl(&plan.etcd)?)?;
-    let kit = Rc::new(Kit::pack(&plan.etcd, true, certificates(false)?, programs)?);
-    apart::make_mount_points()?;
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    tokio::task::LocalSet::new().block_on(&runtime, async {
+    with_kit(&plan.etcd, async |kit| {
         for (slot, part) in (1..).step_by(2).zip(&plan.parts) {
             let name = format!("slow-disk-{part:?}").to_lowercase();
             println!("=== {name}, etcd {}", plan.etcd);
-            let cluster = start(&kit, slot).await?;
+            let cluster = start(kit, slot).await?;
             let result = async {
                 let writer = start_writer(&cluster);
                 match part {
@@ -92,21 +76,8 @@ pub(crate) fn bench(plan: &Plan) -> Result<ExitCode> {
             cluster.close().await?;
             result?;
         }
-        Ok(ExitCode::SUCCESS)
+        Ok(())
     })
-}
-
-/// Starts three members. [`LEADER`] leads, and has the youngest pod, which a planned transfer would prefer.
-async fn start(kit: &Rc<Kit>, slot: u8) -> Result<Rc<Cluster>> {
-    let folder = Path::new(apart::ROOT).join(format!("slow-disk-{slot}"));
-    let cluster = Cluster::new(kit, slot, folder, 1, &BirthRecord::unclaimed("", true)).await?;
-    for wanted in 1..=SIZE {
-        cluster.scale(wanted)?;
-        let what = format!("{wanted} members");
-        until(&what, secs(120), async || judge::look(&cluster, wanted).await).await?;
-    }
-    cluster.make_leader(LEADER).await?;
-    Ok(cluster)
 }
 
 async fn slow_leader(cluster: &Rc<Cluster>, spare_slot: u8) -> Result<()> {
@@ -175,20 +146,7 @@ async fn turned_off(cluster: &Cluster) -> Result<()> {
 async fn starved(cluster: &Cluster) -> Result<()> {
     let _disk = slow_down(cluster, LEADER, 15)?;
     let process = cluster.pod(LEADER)?.etcd_process().context("no etcd runs")?;
-    let throttle = async {
-        loop {
-            process.signal(Signal::STOP);
-            sleep(Duration::from_millis(90)).await;
-            process.signal(Signal::CONT);
-            sleep(Duration::from_millis(10)).await;
-        }
-    };
-    let result = tokio::select! {
-        result = stays(cluster, QUIET, 0) => result,
-        never = throttle => never,
-    };
-    process.signal(Signal::CONT);
-    result
+    throttle(process, stays(cluster, QUIET, 0)).await
 }
 
 async fn equally_slow(cluster: &Cluster, time: Duration) -> Result<()> {
@@ -238,11 +196,6 @@ async fn replaced(cluster: &Cluster, within: Duration) -> Result<u32> {
         Ok(leader)
     })
     .await
-}
-
-async fn term(cluster: &Cluster) -> Result<u64> {
-    let address = etcd::at(cluster.pod(0)?.address);
-    Ok(sizes_and_terms(&[address]).await?[0].1)
 }
 
 /// The pods that the status reports as slow, with their latency in milliseconds.

@@ -12,6 +12,7 @@ use super::Executor;
 use crate::certificates::Certificates;
 use crate::etcd::Failure;
 use crate::secure_get::secure_get;
+use crate::sidecar::leadership::Transfer;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;
 use crate::socket::server::LauncherPhase;
@@ -111,6 +112,10 @@ impl Executor {
             // may go at once.
             removed = self.ctx.etcd.remove(&url, cluster, id).await;
         }
+        if own == Some(id) && removed.is_ok() && !is_ending {
+            // A removed etcd keeps accepting writes for up to 1 s, and fails them all. The signal sends its clients elsewhere.
+            _ = self.ctx.launcher.send_end();
+        }
         let refused = removed.as_ref().is_err_and(Failure::is_of_connections);
         member.observed.removal_refused_at = refused.then(|| self.ctx.now());
         record_outcome(member, removed)
@@ -149,8 +154,26 @@ impl Executor {
         let url = url.unwrap_or_else(|| self.ctx.local_url());
         // Answers on their way name the leader of before.
         self.ctx.requests.forget_statuses();
-        let moved = self.ctx.etcd.move_leader(&url, cluster, to).await;
+        let moved = self.transfer(member, &url, Identity { member: to, cluster }).await;
         record_outcome(member, moved)
+    }
+
+    pub(super) async fn transfer(
+        &self,
+        member: &LocalMember,
+        leader_url: &str,
+        successor: Identity,
+    ) -> Result<(), Failure> {
+        let silent = || Failure::Refused("the successor is not responding".into());
+        let successor_url = &member.url_of(successor).ok_or_else(silent)?;
+        Transfer {
+            ctx: &self.ctx,
+            leader_url,
+            successor_url,
+            successor,
+        }
+        .run()
+        .await
     }
 
     /// The cluster and the client URL of its leader, which decides membership changes and responds at once.

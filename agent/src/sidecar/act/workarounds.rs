@@ -2,8 +2,8 @@
 //!
 //! They are best effort: each writes its own log line, and neither appears in the metrics or in the seat's message.
 
-use muster_membership::MemberId;
 use muster_membership::timing::FRESHNESS;
+use muster_membership::{Identity, MemberId};
 
 use super::Executor;
 use crate::sidecar::member::LocalMember;
@@ -31,8 +31,8 @@ impl Executor {
         };
         member.observed.removal_refused_at = None;
         member.forget_list();
-        let moved = self.ctx.etcd.move_leader(&leader, cluster, next).await;
-        tracing::info!(%next, ?moved, "the leader considers a follower disconnected; transferring leadership");
+        let moved = self.transfer(member, &leader, Identity { member: next, cluster }).await;
+        tracing::info!(%next, error = moved.err().map(display), "the leader considers a follower disconnected; transferring leadership");
         // Responses that are still in flight name the previous leader.
         self.ctx.requests.forget_statuses();
     }

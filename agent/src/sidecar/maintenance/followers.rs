@@ -1,17 +1,19 @@
 //! Reads the voters that could take over leadership from the local member.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use muster_api::crd::status::SeatPhase;
 use muster_api::protocol::status_report::{DiskReport, StatusReport};
 use muster_membership::transferee::{self, Transferee};
-use muster_membership::{EtcdStatus, Identity};
+use muster_membership::{ClusterId, EtcdStatus, Identity};
 
 use crate::config::Config;
-use crate::etcd::{Etcd, Failure, ListedMember};
+use crate::etcd::{Failure, ListedMember};
 use crate::secure_get::KeptConnections;
 use crate::sidecar::context::Context;
+use crate::sidecar::leadership::Transfer;
 use crate::sidecar::observe::read_report;
 
 /// The timeout for the local member's Status, which waits for its disk.
@@ -24,6 +26,8 @@ const PEER_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) struct Follower {
     /// The pod's name.
     pub(super) name: String,
+    /// Its client URL.
+    pub(super) url: String,
     pub(super) transferee: Transferee,
     /// `None` if its agent does not respond, or is of an earlier release.
     pub(super) disk: Option<DiskReport>,
@@ -32,19 +36,12 @@ pub(super) struct Follower {
 /// Reads the followers from etcd and their agents. It needs no API server.
 #[derive(Debug)]
 pub(super) struct Followers {
-    etcd: Etcd,
-    /// The local etcd's client URL.
-    url: String,
-    config: Config,
+    ctx: Arc<Context>,
 }
 
 impl Followers {
-    pub(super) fn new(ctx: &Context) -> Self {
-        Self {
-            etcd: ctx.etcd.clone(),
-            url: ctx.local_url(),
-            config: ctx.config.clone(),
-        }
+    pub(super) fn new(ctx: &Arc<Context>) -> Self {
+        Self { ctx: ctx.clone() }
     }
 
     /// Reads the local member's Status, and then the followers.
@@ -52,8 +49,8 @@ impl Followers {
     /// # Errors
     /// The local etcd does not respond.
     pub(super) async fn read(&self) -> Result<(EtcdStatus, Vec<Follower>), Failure> {
-        let own = self.etcd.status(&self.url, LOCAL_TIMEOUT).await?.status;
-        let mut others = self.etcd.listed_members(&self.url).await?;
+        let own = self.ctx.etcd.status(&self.ctx.local_url(), LOCAL_TIMEOUT).await?.status;
+        let mut others = self.ctx.etcd.listed_members(&self.ctx.local_url()).await?;
         others.retain(|other| !other.learner && other.id != own.identity.member);
         let followers = join_all(others.into_iter().map(|other| self.follower(own.identity, other))).await;
         Ok((own, followers.into_iter().flatten().collect()))
@@ -67,8 +64,24 @@ impl Followers {
         let (own, followers) = self.read().await?;
         let candidates: Vec<_> = followers.iter().map(|follower| follower.transferee).collect();
         let none = || Failure::Refused("no voter is available to take over leadership".into());
-        let to = transferee::choose(&candidates).ok_or_else(none)?;
-        self.etcd.move_leader(&self.url, own.identity.cluster, to).await
+        let chosen = transferee::choose(&candidates);
+        let to = followers.iter().find(|it| Some(it.transferee.id) == chosen);
+        self.transfer_to(own.identity.cluster, to.ok_or_else(none)?).await
+    }
+
+    /// Transfers leadership to this follower.
+    ///
+    /// # Errors
+    /// The transfer failed.
+    pub(super) async fn transfer_to(&self, cluster: ClusterId, to: &Follower) -> Result<(), Failure> {
+        let member = to.transferee.id;
+        let transfer = Transfer {
+            ctx: &self.ctx,
+            leader_url: &self.ctx.local_url(),
+            successor_url: &to.url,
+            successor: Identity { member, cluster },
+        };
+        transfer.run().await
     }
 
     async fn follower(&self, leader: Identity, listed: ListedMember) -> Option<Follower> {
@@ -78,9 +91,9 @@ impl Followers {
         };
         // A member that is being defragmented serves no reads.
         let (status, reads, report) = tokio::join!(
-            self.etcd.status(&listed.url, PEER_TIMEOUT),
-            self.etcd.reads(&listed.url, PEER_TIMEOUT),
-            report_of(&self.config, &listed.url, identity)
+            self.ctx.etcd.status(&listed.url, PEER_TIMEOUT),
+            self.ctx.etcd.reads(&listed.url, PEER_TIMEOUT),
+            report_of(&self.ctx.config, &listed.url, identity)
         );
         let status = reads.and(status).ok()?.status;
         let stops = |report: &StatusReport| report.terminating || report.phase == SeatPhase::Leaving;
@@ -90,6 +103,7 @@ impl Followers {
         let (uptime_seconds, disk) = report.map_or((None, None), |report| (report.uptime_seconds, report.disk));
         Some(Follower {
             name: listed.name,
+            url: listed.url,
             transferee: Transferee {
                 id: listed.id,
                 follows: status.leader == Some(leader.member),

@@ -5,6 +5,7 @@
 
 mod auth;
 mod downgrade;
+mod failover;
 mod followers;
 mod former_alarms;
 mod hash_check;
@@ -23,6 +24,7 @@ use muster_api::protocol::status_report::{DataHash, DiskReport};
 
 use self::auth::Auth;
 use self::downgrade::Downgrade;
+use self::failover::Failover;
 use self::former_alarms::FormerAlarms;
 use self::hash_check::HashCheck;
 use self::password::{Problem, RootPassword};
@@ -42,6 +44,7 @@ pub(crate) struct Maintenance {
     password: RootPassword,
     users: Users,
     downgrade: Downgrade,
+    failover: Failover,
     former_alarms: FormerAlarms,
     pub(crate) space: Space,
     hash_check: HashCheck,
@@ -63,6 +66,7 @@ impl Maintenance {
             password: RootPassword::start(ctx),
             users: Users::start(ctx, publisher.users.clone())?,
             downgrade: Downgrade::start(ctx),
+            failover: Failover::start(ctx),
             former_alarms: FormerAlarms::start(ctx),
             space: Space::start(ctx)?,
             hash_check: HashCheck::start(ctx),
@@ -77,6 +81,7 @@ impl Maintenance {
     pub(crate) fn update(&mut self, view: &MemberView<'_>) -> Option<WalMarker> {
         let marker = self.wal_upgrade.update(view);
         self.downgrade.update(view);
+        self.failover.update(view);
         self.former_alarms.update(view);
         self.space.update(view);
         self.alarmed_at = view.usage.is_at_fault.then_some(view.usage.revision.cast_signed());

@@ -18,6 +18,7 @@ use crate::crd::defragmentation::Defragmentation;
 use crate::crd::deprecated::{Scheduling, one_placement, one_retention};
 use crate::crd::healing::Healing;
 use crate::crd::inherited::InheritedMetadata;
+use crate::crd::leader_change::LeaderChange;
 use crate::crd::logs::{LogFormat, LogLevel};
 use crate::crd::network::Network;
 use crate::crd::rules;
@@ -222,6 +223,13 @@ pub struct EtcdClusterSpec {
     /// replaces no pods. See docs/guides/slow-disks.md. Default: TransferLeadership.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slow_disk_policy: Option<SlowDiskPolicy>,
+
+    /// How the leader changes. With Assisted, planned changes queue writes instead of
+    /// dropping them, and a leader that exits is replaced at once. The agents then use
+    /// etcd's peer protocol, which is not a public API. Changing this replaces no pods.
+    /// See docs/guides/leader-changes.md. Default: Standard.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leader_change: Option<LeaderChange>,
 
     /// Replacement of a member whose node is gone for good. See docs/guides/healing.md.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -452,6 +460,7 @@ impl EtcdClusterSpec {
             early_compaction: EarlyCompaction::default(),
             defragmentation: None,
             slow_disk_policy: None,
+            leader_change: None,
             healing: None,
             revision_scale: None,
             log_format: None,

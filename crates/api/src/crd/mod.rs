@@ -14,6 +14,7 @@ pub mod deprecated;
 pub mod endpoints;
 pub mod healing;
 pub mod inherited;
+pub mod leader_change;
 pub mod logs;
 pub mod migration;
 pub mod network;

@@ -86,6 +86,9 @@ pub const EARLY_COMPACTION: &str = "etcd.etcd.io/early-compaction";
 /// Annotation: `Report` if a leader with a slow disk is to remain the leader.
 pub const SLOW_DISK_POLICY: &str = "etcd.etcd.io/slow-disk-policy";
 
+/// Annotation: `Assisted` if the agents may start elections through etcd's peer port.
+pub const LEADER_CHANGE: &str = "etcd.etcd.io/leader-change";
+
 /// Annotation: the IDs, separated by commas, of the etcd clusters that this one has replaced. This copy outlives the
 /// birth record, because members of those clusters may return at any time, and must not serve beside this one.
 pub const PREDECESSORS: &str = "etcd.etcd.io/predecessors";
@@ -122,6 +125,7 @@ pub const ANNOTATIONS: &[&str] = &[
     DEFRAGMENTATION,
     EARLY_COMPACTION,
     SLOW_DISK_POLICY,
+    LEADER_CHANGE,
     PREDECESSORS,
     DIFFERING,
 ];

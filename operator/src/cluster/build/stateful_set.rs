@@ -14,7 +14,8 @@ use muster_api::protocol::declared_users;
 use muster_api::protocol::names::CLAIM_TEMPLATE;
 use muster_api::protocol::workload::{
     AGENT_IMAGE, ANNOTATIONS, APPLIED_REPLICAS, APPLIED_SIZE, AUTH, BACKUP_ASKED, CERTIFICATES, DEFRAGMENTATION,
-    DOWNGRADE, EARLY_COMPACTION, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK, SLOW_DISK_POLICY, VERSION,
+    DOWNGRADE, EARLY_COMPACTION, LEADER_CHANGE, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK,
+    SLOW_DISK_POLICY, VERSION,
 };
 
 use super::{metadata, pvc_metadata, selector};
@@ -79,6 +80,8 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
         annotations.extend(settings.map(|text| (DEFRAGMENTATION.to_owned(), text)));
         let early = cluster.spec.early_compaction.text();
         annotations.extend(early.map(|text| (EARLY_COMPACTION.to_owned(), text.to_owned())));
+        let change = cluster.spec.leader_change.text();
+        annotations.extend(change.map(|text| (LEADER_CHANGE.to_owned(), text.to_owned())));
         let policy = cluster.spec.slow_disk_policy.text();
         annotations.extend(policy.map(|text| (SLOW_DISK_POLICY.to_owned(), text.to_owned())));
         metadata.annotations.get_or_insert_default().extend(annotations);
@@ -156,6 +159,7 @@ mod tests {
     use k8s_openapi::api::apps::v1::StatefulSetOrdinals;
     use muster_api::crd::cluster::{EtcdClusterSpec, Retention};
     use muster_api::crd::defragmentation::Defragmentation;
+    use muster_api::crd::leader_change::LeaderChange;
     use muster_api::crd::slow_disk::SlowDiskPolicy;
     use muster_api::protocol::workload::Shrink;
 
@@ -189,6 +193,17 @@ mod tests {
         assert_eq!(set.annotations()[APPLIED_REPLICAS], "5");
         assert_eq!(set.annotations()[SHRINK], "5->3");
         assert_eq!(set.spec.unwrap().replicas, Some(5));
+    }
+
+    #[test]
+    fn assisted_leader_changes_are_opt_in_and_replace_no_pods() {
+        let with = |change| set(&plan(3, None), |spec| spec.leader_change = change);
+        let (off, on) = (with(None), with(Some(LeaderChange::Assisted)));
+        assert_eq!(
+            [&off, &on].map(LeaderChange::of),
+            [LeaderChange::Standard, LeaderChange::Assisted]
+        );
+        assert!(off.spec == on.spec && !same(&off, &on) && !same(&on, &off));
     }
 
     #[test]

@@ -12,6 +12,7 @@ use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::defragmentation::Defragmentation;
 use muster_api::crd::healing::HealingSettings;
 use muster_api::crd::inherited::InheritedMetadata;
+use muster_api::crd::leader_change::LeaderChange;
 use muster_api::crd::logs::{LogFormat, LogLevel};
 use muster_api::crd::migration::Migration;
 use muster_api::crd::network::Network;
@@ -97,6 +98,7 @@ pub(crate) struct ValidSpec {
     pub(crate) defragmentation: Defragmentation,
     pub(crate) early_compaction: EarlyCompaction,
     pub(crate) slow_disk_policy: SlowDiskPolicy,
+    pub(crate) leader_change: LeaderChange,
     pub(crate) healing: HealingSettings,
     /// The retention of PVCs when the EtcdCluster is deleted.
     pub(crate) when_deleted: Retention,
@@ -214,6 +216,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         transport,
         defragmentation: defragmentation(spec)?,
         early_compaction: spec.early_compaction,
+        leader_change: spec.leader_change.unwrap_or_default(),
         slow_disk_policy: spec.slow_disk_policy.unwrap_or_default(),
         healing: spec.healing.clone().unwrap_or_default().settings()?,
         when_deleted: spec.storage.when_deleted(),

@@ -116,7 +116,7 @@ pub(crate) fn reason(step: &Step, fault: Fault) -> Option<Reason> {
         (Story::Rollback, Fault::PauseEtcd) if step.name != "rollback-switch" => Some(STOPPED),
         (Story::Recover, Fault::Wipe | Fault::StaleVolume) => Some(LAST_COPY),
         (Story::Found | Story::Restore | Story::MoveIn, Fault::StaleVolume) => Some(NO_OLDER_VOLUME),
-        (Story::Hook, Fault::Wipe | Fault::StaleVolume | Fault::StaleDns) => Some(NO_POD_AFTER),
+        (Story::Hook | Story::Assist, Fault::Wipe | Fault::StaleVolume | Fault::StaleDns) => Some(NO_POD_AFTER),
         (Story::Tidy | Story::Heal, Fault::Wipe | Fault::StaleVolume) => Some(QUORUM_GONE),
         (Story::Rejoin, Fault::StaleVolume) => Some(ALREADY),
         (Story::Large, Fault::KillAgent | Fault::KillEtcd | Fault::KillBoth) => None,
@@ -152,6 +152,8 @@ pub(crate) const QUICK: &[&str] = &[
     "join-promote.pause-etcd",
     "replace-removed.lose",
     "hook-handed.kill-agent",
+    "assist-campaign.kill-agent",
+    "crash-campaign.lose",
     "hook-removed.cut-api",
     "target-removed.stale-volume",
     "resume-ask.cut-peers",
@@ -191,6 +193,6 @@ mod tests {
         let faults: BTreeSet<_> = quick.iter().map(|case| case.fault).collect();
         let stories: BTreeSet<_> = quick.iter().map(|case| case.step.name.split('-').next()).collect();
         assert_eq!(faults.len(), FAULTS.len());
-        assert_eq!(stories.len(), 16);
+        assert_eq!(stories.len(), 18);
     }
 }

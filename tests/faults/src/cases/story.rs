@@ -4,11 +4,13 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
+use muster_api::crd::leader_change::LeaderChange;
 use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::transport::{PeerListener, Transport};
 use rustix::process::Signal;
 
+use super::seam::Seam;
 use super::{heal, large, recover, restore, rollback};
 use crate::cluster::templates::Templates;
 use crate::cluster::{Cluster, elsewhere};
@@ -39,6 +41,10 @@ pub(crate) enum Story {
     Return,
     /// Seat 2, which leads, is scaled away by the StatefulSet: it leaves by its hook.
     Hook,
+    /// The same, with an assisted leader change.
+    Assist,
+    /// The etcd of seat 2, which leads, is killed, and its agent starts the election.
+    Crash,
     /// Seat 2 is scaled away by the operator: it leaves while its pod lives.
     Target,
     /// Seat 2's pod is replaced by one on the same volume.
@@ -86,9 +92,9 @@ impl Story {
     /// The number of members that there shall be at the end.
     pub(crate) fn members_after(self) -> u32 {
         match self {
-            Self::Found | Self::Restore | Self::MoveIn | Self::Hook | Self::Target | Self::Tidy => 2,
+            Self::Found | Self::Restore | Self::MoveIn | Self::Hook | Self::Assist | Self::Target | Self::Tidy => 2,
             Self::Join | Self::Recover | Self::Replace | Self::Resume | Self::Rejoin | Self::Large => 3,
-            Self::NextKind(..) | Self::Move(..) | Self::Heal | Self::Return | Self::Rollback => 3,
+            Self::NextKind(..) | Self::Move(..) | Self::Heal | Self::Return | Self::Rollback | Self::Crash => 3,
             Self::Grow | Self::Promote | Self::Evict | Self::Republish => 4,
         }
     }
@@ -112,7 +118,11 @@ impl Story {
 
     /// The seat that leads before.
     pub(crate) fn leader_before(self) -> u32 {
-        if self == Self::Hook { 2 } else { 0 }
+        if matches!(self, Self::Hook | Self::Assist | Self::Crash) {
+            2
+        } else {
+            0
+        }
     }
 
     /// The kind of pods at the beginning of a switch, and the place where members are reached.
@@ -172,6 +182,15 @@ impl Story {
     pub(crate) async fn clear(self, cluster: &Rc<Cluster>) -> Result<()> {
         match self {
             Self::Replace => cluster.lose_pod(2, |volumes| drop(volumes.lose(2))).await,
+            Self::Assist | Self::Crash => {
+                cluster.objects.set_leader_change(LeaderChange::Assisted);
+                // The agent has seen the setting once it contacts a follower.
+                let contact = Seam::ToOther("Status", Moment::Done).arm(cluster, 2);
+                if let Some(caught) = contact.seen(cluster, 2, self.lasts()).await? {
+                    caught.release(Verdict::Pass);
+                }
+                Ok(())
+            }
             Self::Recover => recover::lose_quorum(cluster).await,
             Self::Resume | Self::Tidy => cluster.lose_pod(2, |_| ()).await,
             Self::NextKind(_, next) => {
@@ -199,7 +218,15 @@ impl Story {
             }
             Self::Join => cluster.scale(3),
             Self::Grow => cluster.scale(4),
-            Self::Hook | Self::Tidy => cluster.scale(2),
+            Self::Hook | Self::Assist | Self::Tidy => cluster.scale(2),
+            Self::Crash => {
+                cluster
+                    .pod(2)?
+                    .etcd_process()
+                    .context("no etcd runs")?
+                    .signal(Signal::KILL);
+                Ok(())
+            }
             Self::Target => cluster.shrink(2),
             Self::Rejoin => {
                 cluster.volumes.borrow_mut().give_old(2);

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
 
+use muster_api::crd::leader_change::LeaderChange;
 use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::protocol::birth::{BirthRecord, rollback};
 use muster_api::protocol::names::Names;
 use muster_api::protocol::orders::replacement::{Order, REPLACE};
 use muster_api::protocol::transport::PeerListener;
-use muster_api::protocol::workload::{PEER_LISTENER, RETIRE, SHRINK, SLOW_DISK_POLICY};
+use muster_api::protocol::workload::{LEADER_CHANGE, PEER_LISTENER, RETIRE, SHRINK, SLOW_DISK_POLICY};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
@@ -46,6 +47,7 @@ pub(crate) struct Objects {
     /// True while the operator announces a rollback.
     rolls_back: Cell<bool>,
     slow_disk_policy: Cell<SlowDiskPolicy>,
+    leader_change: Cell<LeaderChange>,
     birth: RefCell<Option<Value>>,
     status: RefCell<Value>,
     /// The pods by seat.
@@ -69,6 +71,7 @@ impl Objects {
             order: RefCell::new(None),
             rolls_back: Cell::new(false),
             slow_disk_policy: Cell::default(),
+            leader_change: Cell::default(),
             birth: RefCell::new(None),
             status: RefCell::new(json!({})),
             pods: RefCell::default(),
@@ -121,6 +124,11 @@ impl Objects {
         self.set_changes();
     }
 
+    pub(crate) fn set_leader_change(&self, change: LeaderChange) {
+        self.leader_change.set(change);
+        self.set_changes();
+    }
+
     fn set_changes(&self) {
         self.next_version();
         self.scale_version.set(self.version.get());
@@ -138,6 +146,7 @@ impl Objects {
             (REPLACE, self.order().map(|order| order.to_string())),
             (rollback::HINT, self.rolls_back.get().then(|| "any".into())),
             (PEER_LISTENER, self.listener().map(|listener| listener.to_string())),
+            (LEADER_CHANGE, self.leader_change.get().text().map(str::to_owned)),
             (SLOW_DISK_POLICY, self.slow_disk_policy.get().text().map(str::to_owned)),
             // Agents have a use for it only if there are members elsewhere, which go when the seats vote.
             (RETIRE, Some("true".into())),

@@ -25,7 +25,6 @@ use self::latency::Latency;
 use self::meter::Meter;
 use super::followers::Followers;
 use super::task::Task;
-use crate::etcd::Etcd;
 use crate::kubernetes::events::log::slow_leader_replaced;
 use crate::kubernetes::{EventWriter, WorkloadReader};
 use crate::sidecar::context::Context;
@@ -89,11 +88,9 @@ pub(super) struct SlowDisk {
 
 impl SlowDisk {
     /// Starts the task.
-    pub(super) fn start(ctx: &Context, events: EventWriter) -> Self {
+    pub(super) fn start(ctx: &Arc<Context>, events: EventWriter) -> Self {
         let (sender, state) = watch::channel(DiskState::default());
         let worker = |input| SlowDiskWorker {
-            etcd: ctx.etcd.clone(),
-            url: ctx.local_url(),
             seat: ctx.seat,
             meter: Meter::new(ctx),
             followers: Followers::new(ctx),
@@ -136,9 +133,6 @@ impl SlowDisk {
 
 /// The background task.
 struct SlowDiskWorker {
-    etcd: Etcd,
-    /// The local etcd's client URL.
-    url: String,
     seat: Seat,
     meter: Meter,
     followers: Followers,
@@ -203,8 +197,7 @@ impl SlowDiskWorker {
         // Recorded first, because a transfer that times out may still happen.
         let now = Instant::now();
         self.state.send_modify(|state| state.last_attempt = Some((now, true)));
-        let cluster = own.identity.cluster;
-        self.etcd.move_leader(&self.url, cluster, to.transferee.id).await?;
+        self.followers.transfer_to(own.identity.cluster, to).await?;
         self.state.send_modify(|state| state.last_attempt = Some((now, false)));
         let event = slow_leader_replaced(self.seat, leader.at_least.latency, &to.name);
         tracing::info!("{}", event.note);

@@ -150,7 +150,12 @@ impl Scene {
                 slow_disk: disk.as_ref().is_some_and(|disk| disk.slow),
             };
             let name = format!("db-{seat}");
-            (pod.trouble != "is silent").then_some(Follower { name, transferee, disk })
+            (pod.trouble != "is silent").then_some(Follower {
+                name,
+                url: String::new(),
+                transferee,
+                disk,
+            })
         };
         pods.filter_map(follower).collect()
     }

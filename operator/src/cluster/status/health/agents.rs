@@ -2,6 +2,7 @@
 
 use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::healing::HealingMode;
+use muster_api::crd::leader_change::LeaderChange;
 use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::crd::status::SeatStatus;
 use muster_api::values::revision::RevisionScale;
@@ -70,6 +71,10 @@ impl HealthInput<'_> {
             (
                 "spec.slowDiskPolicy",
                 spec.slow_disk_policy == SlowDiskPolicy::Report && before(2),
+            ),
+            (
+                "spec.leaderChange",
+                spec.leader_change == LeaderChange::Assisted && before(3),
             ),
             ("spec.logFormat", spec.pods.json_logs && before(3)),
         ];

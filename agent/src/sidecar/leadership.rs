@@ -1,0 +1,140 @@
+//! Transfers leadership: with `MoveLeader`, or in the two steps that [`leader_change`] decides.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Error, Result};
+use muster_api::crd::leader_change::LeaderChange;
+use muster_membership::Identity;
+use muster_membership::leader_change::{self, RaftMessage, RaftStatus, Responder};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::context::Context;
+use crate::etcd::{Failure, PeerPort};
+
+/// The timeout of each stage. After the step-down, etcd's own election is due by then.
+const STAGE_TIMEOUT: Duration = Duration::from_secs(1);
+/// The interval at which a member's `Status` is polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(3);
+/// The least time that the old leader's last entries get to reach its successor, because no API shows the length of a log. A
+/// successor that won without them would let those writes time out.
+const DELIVERY_TIME: Duration = Duration::from_millis(20);
+/// The most time that they get.
+const LONGEST_DELIVERY: Duration = Duration::from_millis(400);
+
+/// A planned transfer. The URLs are client URLs.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Transfer<'a> {
+    pub(super) ctx: &'a Context,
+    pub(super) leader_url: &'a str,
+    pub(super) successor_url: &'a str,
+    pub(super) successor: Identity,
+}
+
+/// The state between the two steps.
+struct SteppedDown {
+    message: RaftMessage,
+    successor: PeerPort,
+    /// How long the leader took to react, which is mostly the fsync that it was in.
+    delay: Duration,
+}
+
+impl Transfer<'_> {
+    /// Returns once the successor leads.
+    ///
+    /// # Errors
+    /// The transfer failed, or its outcome is unknown.
+    pub(super) async fn run(self) -> Result<(), Failure> {
+        if self.ctx.workload.leader_change() == LeaderChange::Assisted {
+            match self.step_down().await {
+                Ok(state) => {
+                    let unknown = |error| Failure::Unknown(format!("etcd elects a leader by itself: {error:#}"));
+                    return self.campaign(state).await.map_err(unknown);
+                }
+                // If the leader has stepped down after all, it refuses MoveLeader.
+                Err(error) => tracing::info!("using MoveLeader instead of an assisted leader change: {error:#}"),
+            }
+        }
+        let Identity { cluster, member } = self.successor;
+        self.ctx.etcd.move_leader(self.leader_url, cluster, member).await
+    }
+
+    async fn step_down(self) -> Result<SteppedDown> {
+        let (message, leader, successor) = stage("reading both members", self.prepare()).await?;
+        stage("asking the leader to step down", async {
+            leader.send(&message).await?;
+            let sent = Instant::now();
+            await_status(self.ctx, self.leader_url, |it| it.status.leader != Some(message.to)).await?;
+            tracing::info!(
+                term = message.term,
+                "the leader has stepped down, and queues new writes"
+            );
+            Ok(SteppedDown {
+                message,
+                successor,
+                delay: sent.elapsed(),
+            })
+        })
+        .await
+    }
+
+    /// Decides the first step, and connects to both peer ports, so that a closed one is found while there still is a leader.
+    async fn prepare(self) -> Result<(RaftMessage, PeerPort, PeerPort)> {
+        let (ctx, certificates) = (self.ctx, &self.ctx.config.certificates);
+        let committed = await_status(ctx, self.leader_url, |_| true).await?.committed;
+        let read = |url| read_member(ctx, url, |it| it.status.applied >= committed);
+        let (leader, successor) = tokio::try_join!(read(self.leader_url), read(self.successor_url))?;
+        let message = leader_change::step_down(&leader, &successor, self.successor, committed).map_err(Error::msg)?;
+        let ports = tokio::try_join!(
+            PeerPort::open(certificates, self.leader_url, &leader),
+            PeerPort::open(certificates, self.successor_url, &successor)
+        )?;
+        Ok((message, ports.0, ports.1))
+    }
+
+    async fn campaign(self, state: SteppedDown) -> Result<()> {
+        stage("asking the successor to campaign", async {
+            // As a follower, the old leader sends its last entries only after another fsync.
+            let delivery = sleep((DELIVERY_TIME + 2 * state.delay).min(LONGEST_DELIVERY));
+            let caught_up = await_status(self.ctx, self.successor_url, has_applied_all);
+            let (status, ()) = tokio::join!(caught_up, delivery);
+            let message = leader_change::campaign(&state.message, &status?).map_err(Error::msg)?;
+            state.successor.send(&message).await
+        })
+        .await?;
+        tracing::info!(member = %self.successor.member, "asked the successor to campaign");
+        // The old leader forwards its queue once it knows the new one.
+        let is_elected = |it: &RaftStatus| it.status.leader == Some(self.successor.member);
+        stage(
+            "awaiting the election",
+            await_status(self.ctx, self.leader_url, is_elected),
+        )
+        .await
+        .map(drop)
+    }
+}
+
+/// Runs a stage with its timeout, and names it in the error.
+pub(super) async fn stage<T>(name: &'static str, work: impl Future<Output = Result<T>>) -> Result<T> {
+    timeout(STAGE_TIMEOUT, work).await.context(name)?.context(name)
+}
+
+pub(super) fn has_applied_all(raft: &RaftStatus) -> bool {
+    raft.status.applied >= raft.committed
+}
+
+/// Waits until a member's `Status` is `ready`, and then reads its member list.
+pub(super) async fn read_member(ctx: &Context, url: &str, ready: impl Fn(&RaftStatus) -> bool) -> Result<Responder> {
+    let raft = await_status(ctx, url, ready).await?;
+    let list = ctx.etcd.list(url, &ctx.names).await?;
+    Ok(Responder { raft, list })
+}
+
+async fn await_status(ctx: &Context, url: &str, ready: impl Fn(&RaftStatus) -> bool) -> Result<RaftStatus> {
+    loop {
+        let raft = ctx.etcd.raft_status(url, STAGE_TIMEOUT).await?;
+        if ready(&raft) {
+            return Ok(raft);
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}

@@ -1,0 +1,115 @@
+//! Starts an election as soon as the local etcd has exited as the leader, if leader changes are assisted.
+
+use std::io::ErrorKind;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Error, Result};
+use futures::future::join_all;
+use muster_api::crd::leader_change::LeaderChange;
+use muster_api::protocol::names::METRICS_PORT;
+use muster_membership::{Identity, leader_change};
+use tokio::net::TcpStream;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+use super::task::Task;
+use crate::etcd::PeerPort;
+use crate::sidecar::context::Context;
+use crate::sidecar::leadership::{has_applied_all, read_member, stage};
+use crate::sidecar::member::MemberView;
+use crate::socket::server::{LauncherPhase, LauncherState};
+
+/// The interval at which the leader's agent contacts the followers, and its timeout.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
+/// How long a silent follower may delay the election.
+const FOLLOWER_TIMEOUT: Duration = Duration::from_millis(250);
+/// The interval at which etcd's port is tried until it is closed.
+const PORT_INTERVAL: Duration = Duration::from_millis(5);
+
+/// The loop's handle on the task. Its input is the local member, while that leads and the task is wanted.
+#[derive(Debug)]
+pub(super) struct Failover {
+    ctx: Arc<Context>,
+    task: Task<Option<Identity>>,
+}
+
+impl Failover {
+    pub(super) fn start(ctx: &Arc<Context>) -> Self {
+        Self {
+            ctx: ctx.clone(),
+            task: Task::spawn(|input| run(ctx.clone(), input)),
+        }
+    }
+
+    pub(super) fn update(&self, view: &MemberView<'_>) {
+        // In a rollback, all members are about to stop.
+        let is_wanted = self.ctx.workload.leader_change() == LeaderChange::Assisted && !view.observed.rollback_hinted;
+        let status = view.observed.local.seen.as_ref().map(|(_, status)| status);
+        let leading = status.filter(|it| is_wanted && it.leader == Some(it.identity.member));
+        self.task.set(leading.map(|it| it.identity));
+    }
+}
+
+fn is_running(launcher: &LauncherState) -> bool {
+    launcher.connected && matches!(launcher.phase, LauncherPhase::Running { .. })
+}
+
+async fn run(ctx: Arc<Context>, mut input: watch::Receiver<Option<Identity>>) {
+    let mut launcher = ctx.launcher.watch();
+    while launcher.wait_for(is_running).await.is_ok() {
+        let Ok(Some(leader)) = input.wait_for(Option::is_some).await.map(|it| *it) else {
+            return;
+        };
+        let mut followers = Vec::new();
+        tokio::select! {
+            // An exit also clears the input.
+            biased;
+            _ = launcher.wait_for(|state| !is_running(state)) => {}
+            _ = input.changed() => continue,
+            () = track_followers(&ctx, leader, &mut followers) => {}
+        }
+        if !followers.is_empty()
+            && let Err(error) = stage("the leader's etcd has stopped", elect(&ctx, leader, &followers)).await
+        {
+            tracing::info!("leaving the election to etcd: {error:#}");
+        }
+    }
+}
+
+/// Keeps the followers' client URLs up to date, and their connections open. Without a leader, a login would not work.
+async fn track_followers(ctx: &Context, leader: Identity, urls: &mut Vec<String>) {
+    loop {
+        if let Ok(members) = ctx.etcd.listed_members(&ctx.local_url()).await {
+            let followers = members.into_iter().filter(|it| !it.learner && it.id != leader.member);
+            *urls = followers.map(|it| it.url).collect();
+        }
+        join_all(urls.iter().map(|url| ctx.etcd.raft_status(url, REFRESH_INTERVAL))).await;
+        sleep(REFRESH_INTERVAL).await;
+    }
+}
+
+async fn elect(ctx: &Context, leader: Identity, urls: &[String]) -> Result<()> {
+    // A launcher that was killed with its container reports nothing, so the proof of the exit is a closed port.
+    let port = ctx.local_host(METRICS_PORT);
+    while !TcpStream::connect(&port)
+        .await
+        .is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused)
+    {
+        sleep(PORT_INTERVAL).await;
+    }
+    let reads = urls
+        .iter()
+        .map(|url| timeout(FOLLOWER_TIMEOUT, read_member(ctx, url, has_applied_all)));
+    let responses = urls.iter().zip(join_all(reads).await);
+    let (urls, followers): (Vec<_>, Vec<_>) = responses.filter_map(|(url, it)| Some((url, it.ok()?.ok()?))).unzip();
+    let message = leader_change::after_exit(leader, &followers).map_err(Error::msg)?;
+    let chosen = followers
+        .iter()
+        .position(|it| it.raft.status.identity.member == message.to);
+    let chosen = chosen.context("the candidate has no URL")?;
+    let port = PeerPort::open(&ctx.config.certificates, urls[chosen], &followers[chosen]).await?;
+    port.send(&message).await?;
+    tracing::info!(member = %message.to, "etcd exited as the leader: asked a follower to campaign");
+    Ok(())
+}

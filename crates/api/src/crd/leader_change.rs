@@ -1,0 +1,33 @@
+//! The choice of how etcd's leader changes.
+
+use kube::ResourceExt;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::protocol::workload::{LEADER_CHANGE, Replicated};
+
+/// How etcd's leader changes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum LeaderChange {
+    /// Only through etcd's public API and its own elections.
+    #[default]
+    Standard,
+    /// The agents also start elections through etcd's peer port.
+    Assisted,
+}
+
+impl LeaderChange {
+    /// The value of the annotation [`LEADER_CHANGE`]; `None` for the default.
+    #[must_use]
+    pub fn text(self) -> Option<&'static str> {
+        (self == Self::Assisted).then_some("Assisted")
+    }
+
+    /// The setting in a StatefulSet's annotation. A value from a later release counts as [`Self::Standard`].
+    pub fn of(set: &impl Replicated) -> Self {
+        match set.annotations().get(LEADER_CHANGE).map(String::as_str) {
+            Some("Assisted") => Self::Assisted,
+            _ => Self::Standard,
+        }
+    }
+}
