@@ -12,8 +12,8 @@
 # CASE=name[,name]       faults: only these cases, or all cases of a step (join-added) or an operation (join)
 # TLS=0                  e2e: clusters use plain text; skew: the earlier release's cluster is switched to TLS at the end
 # JOBS=n                 how many run at a time. e2e: scenarios, except those that must run alone; faults: cases; drill: seeds
-# SEED=n[,n]             churn, drill, archive, operations: the random seeds, each with its own run
-# MINUTES=n              churn: the duration
+# SEED=n[,n]             churn, robustness, drill, archive, operations: the random seeds, each with its own run
+# MINUTES=n              churn, robustness: the duration
 # STEPS=n                drill: the steps for each seed
 # ROUNDS=n               archive: the rounds of writes, a fault and a restore
 # CLUSTERS=n PODS=1      bench-operator: the number of clusters, and a pod for each
@@ -22,7 +22,7 @@
 # FAILING=n              bench-operator: the number of clusters that quotas refuse (default 1000; 0 to skip them)
 # LARGE=n                bench-operator: the number of foreign 1 MiB objects with the operator's label
 # PPROF=1                bench-clients: also save CPU profiles of etcd in out/bench-clients/
-# PERCENT=n              bench-backup, bench-history, rollback-times: a smaller trial, with this share of the data and the rounds
+# PERCENT=n              bench-backup, bench-history, bench-clients, rollback-times: a smaller trial, with this share of the data and the rounds
 # BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: build for another architecture
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
@@ -197,6 +197,8 @@ go-tests:
 	cd tests/testbed/build/provisioner && go vet ./...
 	$(call say,unit: the checker of churn histories)
 	cd tests/churn-check && go test ./...
+	$(call say,unit: the driver of the robustness checker)
+	cd tests/robustness && go vet ./... && go test ./...
 	$(call say,unit: the load of bench-clients)
 	cd tests/client-load && go vet ./... && go test ./...
 	$(call say,unit: the Helm charts)
@@ -316,6 +318,16 @@ churn: ## scale and inject faults at random, then check the clients' history (MI
 	$(call say,churn: $(MINUTES) minutes$(comma) seed $(SEED))
 	@hack/on-bed.sh $(e2e) churn --minutes $(MINUTES) --seed $(SEED) $(if $(ETCD),--etcd $(ETCD))
 
+.PHONY: robustness
+robustness: ## have etcd's robustness checker judge the churn; each seed picks an etcd version and a kind of leader change (MINUTES= SEED=)
+	$(call say,robustness: $(MINUTES) minutes$(comma) seed $(SEED))
+	@go build -C tests/robustness -o ../../out/robustness .
+	@hack/on-bed.sh $(e2e) churn --robustness --minutes $(MINUTES) --seed $(SEED)
+
+.PHONY: applications
+applications: ## run Vault, Traefik, SeaweedFS, jetcd, etcd3, etcd3gw, Patroni and a kube-apiserver through each operation (ETCD=; Linux, root)
+	@$(MAKE) e2e SCENARIO=applications
+
 .PHONY: drill
 drill: ## run random disasters and mistakes, and check the data against the status and the acknowledged writes (SEED= STEPS= JOBS= ETCD=)
 	@MUSTER_DRILL_SEEDS=$(SEED) MUSTER_DRILL_STEPS=$(STEPS) MUSTER_DRILL_JOBS=$(DRILL_JOBS) $(MAKE) e2e SCENARIO=drill JOBS=$(DRILL_JOBS)
@@ -353,6 +365,12 @@ recovery_benchmarks := recovery-times,node-silent,node-healed,recovery-times-lar
 .PHONY: bench-recovery
 bench-recovery: ## measure how long writes stop and a cluster is degraded, after faults and in a rollback (ETCD= PERCENT= SCENARIO=; 45 GB of disk)
 	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(recovery_benchmarks))
+	$(if $(SCENARIO),,@$(MAKE) bench-failover)
+
+.PHONY: bench-failover
+bench-failover: ## measure the pause after a leader is killed, and elections under CPU starvation, with each kind of leader change (ETCD=; 35 minutes; Linux, root)
+	@$(call program,muster-agent muster-launcher muster-faults)
+	@target/debug/muster-faults leader-change $(if $(ETCD),--etcd $(ETCD))
 
 backup_benchmarks := archive-loss,archive-restore,archive-growth,archive-memory,archive-clients,backup-times
 .PHONY: bench-backup
@@ -371,9 +389,10 @@ bench-month: ## measure the archiver and restores with a month of continuous bac
 bench-history: ## measure early compaction under overwrites, against an etcd with room to spare (ETCD= PERCENT= SCENARIO=; 25 GB of disk)
 	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),history-small$(comma)history-large)
 
+client_benchmarks := client-throughput,client-operations,client-drain,client-restart,client-leaders,client-stall
 .PHONY: bench-clients
 bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
-	@MUSTER_PPROF=$(PPROF) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),client-throughput$(comma)client-operations$(comma)client-stall)
+	@MUSTER_PPROF=$(PPROF) MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(client_benchmarks))
 
 .PHONY: bench-slow-disk
 bench-slow-disk: ## measure leadership transfers and write latency with slow disks, without Kubernetes (ETCD= CASE=; 40 minutes; Linux, root)

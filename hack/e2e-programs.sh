@@ -10,6 +10,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 programs=$(target/debug/muster-e2e programs "$@")
 for program in $programs; do
 	case $program in
+	applications) hack/applications.sh install ;;
 	client-load) (cd tests/client-load && go build -o "$ROOT/out/client-load" .) ;;
 	helm) hack/helm.sh >/dev/null ;;
 	patroni) hack/patroni.sh install ;;

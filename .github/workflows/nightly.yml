@@ -37,6 +37,10 @@ jobs:
             command: make guest-test
           - name: churn
             command: make churn MINUTES=30 SEED=1,2,3
+          - name: etcd's robustness checker
+            command: make robustness MINUTES=5 SEED=1,2,3,4,5,6,7,8,9,10
+          - name: applications
+            command: make applications
           - name: plugin
             command: make plugin
           - name: users

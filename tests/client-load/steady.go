@@ -46,6 +46,8 @@ type group struct {
 	Keepalive keepalive
 	// Rate is the writes per second of each client.
 	Rate float64
+	// Request is Put, RequireLeader, Get, Gateway or Connect. The last two use only the first endpoint, and have no watch.
+	Request string
 }
 
 type load struct {
@@ -131,25 +133,41 @@ func (l *load) start(ctx context.Context, reliable *clientv3.Client) error {
 	l.term = first.Header.RaftTerm
 	for g, group := range l.plan.Groups {
 		for c := range group.Clients {
-			client, err := connect(group.Endpoints, l.plan.Certificates, group.Keepalive)
-			if err != nil {
-				return err
-			}
-			events, err := watch(ctx, client, l.prefix+"tick")
+			send, err := l.sender(ctx, clientID{g, c})
 			if err != nil {
 				return fmt.Errorf("%s: %w", group.Name, err)
 			}
-			go l.keepWatching(clientID{g, c}, events)
-			go l.keepWriting(ctx, clientID{g, c}, client)
+			go l.keepWriting(ctx, clientID{g, c}, send)
 		}
 	}
 	go func() {
 		for ; ctx.Err() == nil; time.Sleep(tick) {
 			// A tick that fails shows as a silence of all watches.
-			go func() { _, _ = l.put(reliable, l.prefix+"tick") }()
+			go func() { _, _ = l.send(grpcSender(reliable, "Put"), l.prefix+"tick") }()
 		}
 	}()
 	return nil
+}
+
+// sender connects one client.
+func (l *load) sender(ctx context.Context, id clientID) (sender, error) {
+	group := l.plan.Groups[id.group]
+	switch group.Request {
+	case "Connect":
+		return connectSender(group.Endpoints[0]), nil
+	case "Gateway":
+		return gatewaySender(group.Endpoints[0], l.plan.Certificates)
+	}
+	client, err := connect(group.Endpoints, l.plan.Certificates, group.Keepalive)
+	if err != nil {
+		return nil, err
+	}
+	events, err := watch(ctx, client, l.prefix+"tick")
+	if err != nil {
+		return nil, err
+	}
+	go l.keepWatching(id, events)
+	return grpcSender(client, group.Request), nil
 }
 
 func (l *load) keepWatching(id clientID, events clientv3.WatchChan) {
@@ -163,7 +181,7 @@ func (l *load) keepWatching(id clientID, events clientv3.WatchChan) {
 	}
 }
 
-func (l *load) keepWriting(ctx context.Context, id clientID, client *clientv3.Client) {
+func (l *load) keepWriting(ctx context.Context, id clientID, send sender) {
 	// The intervals vary, so that the clients do not write in step.
 	random := rand.New(rand.NewPCG(uint64(id.group), uint64(id.client)))
 	for n, due := 0, time.Now(); ; n++ {
@@ -177,21 +195,17 @@ func (l *load) keepWriting(ctx context.Context, id clientID, client *clientv3.Cl
 		record := l.phase.records[id]
 		record.writes = append(record.writes, w)
 		l.phase.pending.Go(func() {
-			w.term, w.err = l.put(client, w.key)
+			w.term, w.err = l.send(send, w.key)
 			w.end = time.Now()
 		})
 		l.mutex.Unlock()
 	}
 }
 
-func (l *load) put(client *clientv3.Client, key string) (term uint64, err error) {
+func (l *load) send(send sender, key string) (term uint64, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), seconds(l.plan.Timeout))
 	defer cancel()
-	answer, err := client.Put(ctx, key, "value")
-	if err != nil {
-		return 0, err
-	}
-	return answer.Header.RaftTerm, nil
+	return send(ctx, key)
 }
 
 // nextPhase returns the phase that it ends.
@@ -222,7 +236,9 @@ func (l *load) finishPhase() report {
 		for c := range group.Clients {
 			record := ended.records[clientID{g, c}]
 			records = append(records, record)
-			l.writes = append(l.writes, record.writes...)
+			if group.Request != "Get" && group.Request != "Connect" {
+				l.writes = append(l.writes, record.writes...)
+			}
 			for _, w := range record.writes {
 				l.term = max(l.term, w.term)
 			}

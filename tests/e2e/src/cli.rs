@@ -71,6 +71,9 @@ struct Churn {
     /// The etcd version.
     #[arg(long, default_value = "default")]
     etcd: String,
+    /// Use etcd's robustness checker, with two seeds at a time. Each seed picks its etcd version.
+    #[arg(long, conflicts_with = "etcd")]
+    robustness: bool,
     /// Keep the namespace.
     #[arg(long)]
     keep: bool,
@@ -123,6 +126,7 @@ pub(crate) async fn run() -> Result<ExitCode> {
                 minutes,
                 seed,
                 etcd,
+                robustness,
                 keep,
             } = churn;
             churn::run(
@@ -131,6 +135,7 @@ pub(crate) async fn run() -> Result<ExitCode> {
                     minutes,
                     seeds: seed,
                     etcd,
+                    robustness,
                     keep,
                 },
             )

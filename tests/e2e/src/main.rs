@@ -24,6 +24,7 @@ mod cli;
 mod cluster;
 mod ctx;
 mod evidence;
+mod go_client;
 mod guest;
 mod helm;
 mod injector;

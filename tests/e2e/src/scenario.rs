@@ -40,7 +40,7 @@ pub(crate) enum Tier {
     Hard,
     /// Needs the images of an earlier release, which `make skew` builds.
     Skew,
-    /// A benchmark, run by one of the `make bench-*` targets.
+    /// A benchmark, run by one of the `make bench-*` targets, or another long run with a target of its own.
     Bench,
 }
 
@@ -59,6 +59,7 @@ pub(crate) enum Variant {
 /// A program that only some scenarios need. `hack/e2e-programs.sh` builds it by its name in kebab case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Tool {
+    Applications,
     Azurite,
     CertManager,
     ClientLoad,

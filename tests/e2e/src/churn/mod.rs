@@ -11,6 +11,7 @@
 mod clients;
 mod faults;
 mod history;
+mod robustness;
 mod schedule;
 mod watchers;
 
@@ -19,12 +20,13 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
-use futures::future::join_all;
+use futures::{StreamExt as _, stream};
 use tokio::process::Command;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::evidence;
+use crate::judge::Settled;
 use crate::namespace;
 use crate::sampler;
 use crate::wait::secs;
@@ -42,14 +44,22 @@ pub(crate) struct Plan {
     /// The seeds of the schedules, each for a cluster of its own: the same seed makes the same schedule.
     pub(crate) seeds: Vec<u64>,
     pub(crate) etcd: String,
+    /// True if etcd's checker is the judge.
+    pub(crate) robustness: bool,
     /// True to keep the namespaces.
     pub(crate) keep: bool,
+}
+
+impl Plan {
+    /// The number of seeds that run at a time.
+    fn jobs(&self) -> usize {
+        if self.robustness { 2 } else { self.seeds.len() }
+    }
 }
 
 /// Runs the churn; whether all is well.
 pub(crate) async fn run(world: World, plan: &Plan) -> Result<bool> {
     let world = Rc::new(world);
-    let version = world.versions.resolve(&plan.etcd)?;
     let judge = judge(&world);
     anyhow::ensure!(
         judge.is_file(),
@@ -57,9 +67,13 @@ pub(crate) async fn run(world: World, plan: &Plan) -> Result<bool> {
         judge.display()
     );
     world.operator_traffic.start_count().await?;
-    let all = plan.seeds.iter().map(|seed| one(&world, plan, &version, *seed));
+    let all = plan.seeds.iter().map(|seed| one(&world, plan, *seed));
     let mut good = true;
-    for passed in join_all(all).await {
+    for passed in stream::iter(all)
+        .buffer_unordered(plan.jobs())
+        .collect::<Vec<_>>()
+        .await
+    {
         good &= passed?;
     }
     if let Err(error) = world.operator_traffic.ensure_none().await {
@@ -70,7 +84,13 @@ pub(crate) async fn run(world: World, plan: &Plan) -> Result<bool> {
 }
 
 /// Runs the schedule of one seed on a cluster of its own; whether all is well there.
-async fn one(world: &Rc<World>, plan: &Plan, version: &str, seed: u64) -> Result<bool> {
+async fn one(world: &Rc<World>, plan: &Plan, seed: u64) -> Result<bool> {
+    let name = if plan.robustness {
+        robustness::setting(seed).0
+    } else {
+        &plan.etcd
+    };
+    let version = &world.versions.resolve(name)?;
     let schedule = Schedule::new(seed, Duration::from_secs_f64(plan.minutes * 60.0));
     let cx = Ctx::new(Rc::clone(world), &format!("churn-{seed}"), version);
     let folder = world.bed.root().join(format!("out/churn/{seed}"));
@@ -87,11 +107,15 @@ async fn one(world: &Rc<World>, plan: &Plan, version: &str, seed: u64) -> Result
         world.client.clone(),
         cx.namespace.clone(),
         Rc::clone(&cx.watch),
-        plan.seeds.len(),
+        plan.jobs(),
     ));
     // Operator and API server go away all the time: the status is behind by right.
     cx.watch.status_may_be_stale(true);
-    let result = churn(&cx, &schedule, &folder).await;
+    let result = if plan.robustness {
+        under_robustness(&cx, &schedule).await
+    } else {
+        churn(&cx, &schedule, &folder).await
+    };
     sampler.abort();
     let mut problems: Vec<_> = result.err().map(|error| format!("{error:#}")).into_iter().collect();
     problems.extend(
@@ -122,19 +146,41 @@ async fn churn(cx: &Ctx, schedule: &Schedule, folder: &Path) -> Result<()> {
     let observation = Observation::start(&cluster, schedule.seed).await?;
     let faults = Faults::default();
     let size = play(&cluster, schedule, observation.start, &faults).await?;
+    let settled = settle(&cluster, &first, size, &faults).await;
+    let observed = observation.finish(&cluster, folder).await;
+    settled.and(observed.map(drop))
+}
+
+async fn under_robustness(cx: &Ctx, schedule: &Schedule) -> Result<()> {
+    let (cluster, change) = (cx.cluster("demo"), robustness::setting(schedule.seed).1);
+    cx.note(format!("etcd {}, leaderChange: {change}", cx.version));
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["leaderChange"] = change.into();
+    cx.kubectl.apply(&manifest).await?;
+    let first = cluster.converged(3, secs(300)).await?;
+    let (checker, faults) = (robustness::start(&cluster, schedule.seed).await?, Faults::default());
+    let size = tokio::select! {
+        size = play(&cluster, schedule, Instant::now(), &faults) => size?,
+        never = robustness::strike_leaders(&cluster, &faults) => never,
+    };
+    settle(&cluster, &first, size, &faults).await?;
+    robustness::finish(&cluster, checker).await
+}
+
+/// Undoes the faults, and waits until the same cluster is healthy.
+async fn settle(cluster: &Cluster<'_>, first: &Settled, size: u32, faults: &Faults) -> Result<()> {
+    let cx = cluster.cx;
     cx.step("no more faults");
     for failure in cx.repair().await {
         cx.step(failure);
     }
-    let converged = cluster.converged(size, secs(300)).await;
     cx.note(faults.summary());
-    let observed = observation.finish(&cluster, folder).await;
-    let last = converged?;
+    let last = cluster.converged(size, secs(300)).await?;
     anyhow::ensure!(
         last.cluster_id == first.cluster_id,
         "it is another cluster: {first:?}, {last:?}"
     );
-    observed.map(drop)
+    Ok(())
 }
 
 /// Clients and watch streams at work.

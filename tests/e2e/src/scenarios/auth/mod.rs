@@ -13,6 +13,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     users::SCENARIOS,
     applications::api_servers::SCENARIOS,
     applications::patroni::SCENARIOS,
+    applications::operations::SCENARIOS,
     authentication::SCENARIOS,
     provided_passwords::SCENARIOS,
 ];

@@ -11,9 +11,9 @@ use rustix::process::Signal;
 use serde_json::json;
 
 use super::backup_times::percent;
-use super::client_load::program::Program;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::go_client::Program;
 use crate::procs;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::archive::Archive;

@@ -20,20 +20,22 @@ pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
 )];
 
 /// One API server. Its user and its prefix are both `tenant-NUMBER`.
-struct Tenant {
+pub(super) struct Tenant {
     name: String,
     /// kubectl's flag for its address.
-    server: String,
+    pub(super) server: String,
     /// A client of etcd with its certificate.
     etcd: Client,
 }
 
+/// An API server's entry of `spec.users`.
+pub(super) fn user(name: &str) -> serde_json::Value {
+    let own = json!({ "prefix": format!("/{name}/"), "access": "ReadWrite" });
+    json!({ "name": name, "permissions": [own, { "key": "compact_rev_key", "access": "Read" }] })
+}
+
 async fn two_api_servers(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo").with_tls();
-    let user = |name: &str| {
-        let own = json!({ "prefix": format!("/{name}/"), "access": "ReadWrite" });
-        json!({ "name": name, "permissions": [own, { "key": "compact_rev_key", "access": "Read" }] })
-    };
     let mut manifest = cluster.manifest(3);
     manifest["spec"]["auth"] = json!({ "enabled": true });
     manifest["spec"]["users"] = json!([user("tenant-1"), user("tenant-2")]);
@@ -61,7 +63,7 @@ async fn two_api_servers(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-async fn start(cluster: &Cluster<'_>, folder: &Path, number: &'static str) -> Result<Tenant> {
+pub(super) async fn start(cluster: &Cluster<'_>, folder: &Path, number: &'static str) -> Result<Tenant> {
     let (cx, name) = (cluster.cx, format!("tenant-{number}"));
     cx.step(format!("an API server as {name}"));
     let folder = folder.join(&name);

@@ -1,6 +1,8 @@
 //! Real applications as declared users, configured as their pages under docs/integrations say.
 
 pub(crate) mod api_servers;
+mod client;
+pub(crate) mod operations;
 pub(crate) mod patroni;
 
 use std::path::{Path, PathBuf};

@@ -37,15 +37,17 @@ struct LeaderKey {
     lease: i64,
 }
 
+/// Patroni's entry of `spec.users`.
+pub(super) fn user() -> Value {
+    json!({ "name": "patroni", "authentication": "Password", "permissions": [{ "prefix": PREFIX, "access": "ReadWrite" }] })
+}
+
 async fn patroni(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo").with_tls();
     let mut manifest = cluster.manifest(3);
     manifest["spec"]["auth"] = json!({ "enabled": true });
     manifest["spec"]["network"] = json!({ "httpPort": HTTP_PORT });
-    manifest["spec"]["users"] = json!([{
-        "name": "patroni", "authentication": "Password",
-        "permissions": [{ "prefix": PREFIX, "access": "ReadWrite" }],
-    }]);
+    manifest["spec"]["users"] = json!([user()]);
     create(&cluster, &manifest).await?;
     let folder = scratch(cx)?;
     mount(&cluster, "patroni", &folder.join("etcd")).await?;
@@ -82,7 +84,7 @@ async fn patroni(cx: &Ctx) -> Result<()> {
 }
 
 /// Starts the member `pgNUMBER`; returns its log.
-fn start(cluster: &Cluster<'_>, folder: &Path, number: u16) -> Result<PathBuf> {
+pub(super) fn start(cluster: &Cluster<'_>, folder: &Path, number: u16) -> Result<PathBuf> {
     let (cx, root) = (cluster.cx, cluster.cx.world.bed.root());
     let logs = root.join("out/patroni");
     std::fs::create_dir_all(&logs)?;
@@ -155,7 +157,7 @@ async fn renew(cluster: &Cluster<'_>, manifest: &mut Value, folder: &Path) -> Re
     Ok(())
 }
 
-async fn roll_out(cluster: &Cluster<'_>) -> Result<()> {
+pub(super) async fn roll_out(cluster: &Cluster<'_>) -> Result<()> {
     cluster.cx.step("kubectl patch: other etcd options");
     let before = cluster.uids().await?;
     let patch = r#"{"spec":{"etcdOptions":["--heartbeat-interval=110"]}}"#;

@@ -1,8 +1,9 @@
 //! What etcd's own Go client gets from a cluster, and what it notices of changes: the scenarios of `make bench-clients`.
 //! Nothing is asserted about times: docs/reference/performance.md has them.
 
+mod drain;
+mod leaders;
 mod operations;
-pub(crate) mod program;
 mod stall;
 mod steady;
 mod throughput;
@@ -27,6 +28,9 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .alone()
     .needs(&[Tool::ClientLoad]),
+    scenario!(Bench, "client-leaders", "failed requests in 20 rollouts, 20 deletions of the leader and 20 rounds of 3→5→3, with each kind of leader change", leaders::compare).alone().within(3600).needs(&[Tool::ClientLoad]),
+    scenario!(Bench, "client-restart", "how long a follower's replacement takes with and without an open watch, also with 2 GB", drain::restart_times).alone().within(1800).needs(&[Tool::ClientLoad]),
+    scenario!(Hard, "client-drain", "followers with open watches are deleted while kube-proxy is busy: no connection is refused, and the gateway fails only briefly", drain::busy_cluster).alone().needs(&[Tool::ClientLoad]),
     // Alone, because beside others a starved leader could lose an election.
     scenario!(
         Hard,

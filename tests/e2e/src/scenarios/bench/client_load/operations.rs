@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use anyhow::{Result, ensure};
 
-use super::program::{manifest, member_urls, service_url};
-use super::steady::{Group, Load, RECOMMENDED, Report};
+use super::steady::{Group, Load, Report, Request};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
+use crate::go_client::{manifest, member_urls, service_url};
 use crate::wait::{secs, until};
 
 /// A write's deadline in seconds: longer than etcd's own, so that the errors are etcd's.
@@ -18,17 +18,10 @@ pub(super) async fn walk(cx: &Ctx) -> Result<()> {
     cx.kubectl.apply(&manifest(&cluster, 3)).await?;
     cluster.converged(3, secs(180)).await?;
     let members = member_urls(&cluster, 0..3);
-    let group = |name: &str, clients, endpoints, rate| Group {
-        name: name.to_owned(),
-        clients,
-        endpoints,
-        keepalive: Some(RECOMMENDED),
-        rate,
-    };
     // Each client of the Service has one member. Those with the list make sure that every member has clients.
     let groups = [
-        group("Service", 10, vec![service_url(&cluster)], 10),
-        group("members", 2, members.clone(), 50),
+        Group::of("Service", 10, &[service_url(&cluster)], 10, Request::Put),
+        Group::of("members", 2, &members, 50, Request::Put),
     ];
     let mut load = Load::start(&cluster, &groups, TIMEOUT, &members).await?;
     report(cx, &mut load, "idle").await?;
@@ -38,14 +31,10 @@ pub(super) async fn walk(cx: &Ctx) -> Result<()> {
     cluster.scale(3, By::Patch).await?;
     report(cx, &mut load, "5→3").await?;
 
-    let follower = cluster.seat((cluster.leader().await? + 1) % 3);
-    let mut old = cluster.uids().await?;
-    old.retain(|name, _| *name == follower);
-    replace(&cluster, &old, &format!("delete pod {follower} --wait=false")).await?;
+    replace_pod(&cluster, (cluster.leader().await? + 1) % 3).await?;
     let replacement = report(cx, &mut load, "replacing a follower").await?;
 
-    let patch = r#"patch etcdcluster demo --type=merge -p {"spec":{"etcdOptions":["--max-txn-ops=256"]}}"#;
-    replace(&cluster, &cluster.uids().await?, patch).await?;
+    roll_out(&cluster, 0).await?;
     let transfers = report(cx, &mut load, "roll-out").await?.leader_changes;
 
     cluster.scale(1, By::Patch).await?;
@@ -61,8 +50,23 @@ pub(super) async fn walk(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
+/// Deletes a pod, and waits until the cluster is healthy again.
+pub(super) async fn replace_pod(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+    let (pod, mut old) = (cluster.seat(seat), cluster.uids().await?);
+    old.retain(|name, _| *name == pod);
+    replace(cluster, &old, &format!("delete pod {pod} --wait=false")).await
+}
+
+/// Replaces all pods. Each rollout needs another `round`.
+pub(super) async fn roll_out(cluster: &Cluster<'_>, round: u32) -> Result<()> {
+    let patch = serde_json::json!({ "spec": { "etcdOptions": [format!("--max-txn-ops={}", 256 + round)] } });
+    let line = format!("patch etcdcluster {} --type=merge -p {patch}", cluster.name());
+    replace(cluster, &cluster.uids().await?, &line).await
+}
+
 /// Runs kubectl, and waits until the pods with these UIDs are replaced and the cluster is healthy.
 async fn replace(cluster: &Cluster<'_>, old: &BTreeMap<String, String>, kubectl: &str) -> Result<()> {
+    let size = cluster.uids().await?.len().try_into()?;
     cluster.cx.step(format!("kubectl {kubectl}"));
     cluster.cx.kubectl.run_line(kubectl).await?;
     until("the pods to be replaced", secs(180), async || {
@@ -74,7 +78,7 @@ async fn replace(cluster: &Cluster<'_>, old: &BTreeMap<String, String>, kubectl:
         Ok(())
     })
     .await?;
-    cluster.converged(3, secs(60)).await.map(drop)
+    cluster.converged(size, secs(60)).await.map(drop)
 }
 
 /// Notes what the clients noticed of an operation, and of the two seconds after it.

@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 
-use super::program::{manifest, member_urls, service_url};
-use super::steady::{Group, Keepalive, Load, RECOMMENDED};
+use super::steady::{Group, Keepalive, Load, RECOMMENDED, Request};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::go_client::{manifest, member_urls, service_url};
 use crate::kubectl::Kubectl;
 use crate::wait::secs;
 use crate::world::SYSTEM;
@@ -68,6 +68,7 @@ fn groups(cluster: &Cluster<'_>) -> Vec<Group> {
                 endpoints: endpoints.clone(),
                 keepalive,
                 rate,
+                request: Request::Put,
             });
         }
     }

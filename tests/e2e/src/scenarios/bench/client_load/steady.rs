@@ -7,9 +7,9 @@ use anyhow::{Result, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::program::{Program, certificates};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::go_client::{Program, certificates};
 
 /// The errors after which docs/integrations/clients.md says that a write was not applied.
 const NOT_APPLIED: [&str; 3] = ["raft proposal dropped", "too many requests", "no leader"];
@@ -33,6 +33,31 @@ pub(super) struct Group {
     pub(super) keepalive: Option<Keepalive>,
     /// The writes per second of each client.
     pub(super) rate: u32,
+    pub(super) request: Request,
+}
+
+/// What a group sends. tests/client-load/requests.go defines them.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) enum Request {
+    Put,
+    RequireLeader,
+    Get,
+    Gateway,
+    Connect,
+}
+
+impl Group {
+    /// A group with the recommended keepalive.
+    pub(super) fn of(name: &str, clients: u32, endpoints: &[String], rate: u32, request: Request) -> Self {
+        Self {
+            name: name.to_owned(),
+            clients,
+            endpoints: endpoints.to_vec(),
+            keepalive: Some(RECOMMENDED),
+            rate,
+            request,
+        }
+    }
 }
 
 /// What the clients noticed since the last report.
@@ -121,7 +146,7 @@ impl Load {
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let failed: u32 = self.failed.values().sum();
-        write!(f, "{}: {failed} of {} writes failed", self.name, self.writes)?;
+        write!(f, "{}: {failed} of {} requests failed", self.name, self.writes)?;
         if failed > 0 {
             write!(f, " {:?}", self.failed)?;
         }

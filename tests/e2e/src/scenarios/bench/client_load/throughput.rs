@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 
-use super::program::{self, HTTP_PORT, Program, certificates, member_host, member_urls};
 use crate::cluster::{Cluster, service_host};
 use crate::ctx::Ctx;
+use crate::go_client::{self, HTTP_PORT, Program, certificates, member_host, member_urls};
 use crate::wait::{secs, until};
 use crate::{plain, procs};
 
@@ -90,7 +90,7 @@ async fn create(cx: &Ctx, size: u32, setups: &[Setup]) -> Result<()> {
     for setup in ours {
         let cluster = setup.cluster(cx, size);
         let mut manifest = match setup.split {
-            true => program::manifest(&cluster, size),
+            true => go_client::manifest(&cluster, size),
             false => cluster.manifest(size),
         };
         manifest["spec"]["tls"] = json!({ "mode": "Auto", "dnsNames": hosts });

@@ -1,4 +1,4 @@
-//! The Go program in tests/client-load, and what it must know of a cluster.
+//! The Go programs in tests/client-load and tests/robustness, and what they must know of a cluster.
 
 use std::process::Stdio;
 
@@ -14,7 +14,7 @@ use crate::cluster::{Cluster, service_host};
 use crate::ctx::Ctx;
 
 /// The port of etcd's HTTP gateway, where gRPC has 2379 to itself.
-pub(super) const HTTP_PORT: u16 = 2378;
+pub(crate) const HTTP_PORT: u16 = 2378;
 
 /// A run of the program, which is killed when this is dropped.
 pub(crate) struct Program {
@@ -24,15 +24,20 @@ pub(crate) struct Program {
 }
 
 impl Program {
-    /// Starts one of its commands with a plan.
+    /// Starts a command of client-load with a plan.
     pub(crate) async fn start(cx: &Ctx, command: &str, plan: &Value) -> Result<Self> {
-        let mut child = Command::new(cx.world.bed.root().join("out/client-load"))
-            .arg(command)
+        Self::start_as(cx, "client-load", &[command], plan).await
+    }
+
+    /// Starts the program `name` with a plan.
+    pub(crate) async fn start_as(cx: &Ctx, name: &str, arguments: &[&str], plan: &Value) -> Result<Self> {
+        let mut child = Command::new(cx.world.bed.root().join("out").join(name))
+            .args(arguments)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .kill_on_drop(true)
             .spawn()
-            .context("out/client-load does not start; `make e2e` builds it")?;
+            .with_context(|| format!("out/{name} does not start; the make target builds it"))?;
         let mut program = Self {
             input: child.stdin.take().context("no standard input")?,
             output: BufReader::new(child.stdout.take().context("no standard output")?),
@@ -43,17 +48,17 @@ impl Program {
     }
 
     /// Writes a line to it.
-    pub(super) async fn send(&mut self, line: &str) -> Result<()> {
+    pub(crate) async fn send(&mut self, line: &str) -> Result<()> {
         let sent = self.input.write_all(format!("{line}\n").as_bytes()).await;
-        sent.context("client-load has exited; its error is above")
+        sent.context("the Go client has exited; its error is above")
     }
 
     /// Reads a line of JSON from it.
-    pub(super) async fn answer<T: DeserializeOwned>(&mut self) -> Result<T> {
+    pub(crate) async fn answer<T: DeserializeOwned>(&mut self) -> Result<T> {
         let mut line = String::new();
         let length = self.output.read_line(&mut line).await?;
-        ensure!(length > 0, "client-load has exited; its error is above");
-        serde_json::from_str(&line).with_context(|| format!("client-load answered {line}"))
+        ensure!(length > 0, "the Go client has exited; its error is above");
+        serde_json::from_str(&line).with_context(|| format!("the Go client answered {line}"))
     }
 
     /// Waits until it exits; returns what it printed.
@@ -61,20 +66,20 @@ impl Program {
         let mut text = String::new();
         self.output.read_to_string(&mut text).await?;
         let status = self.child.wait().await?;
-        ensure!(status.success(), "client-load: {status}; its error is above\n{text}");
+        ensure!(status.success(), "the Go client: {status}; its error is above\n{text}");
         Ok(text)
     }
 }
 
 /// The manifest of a cluster as the production checklist has it, with the gateway on its own port.
-pub(super) fn manifest(cluster: &Cluster<'_>, size: u32) -> Value {
+pub(crate) fn manifest(cluster: &Cluster<'_>, size: u32) -> Value {
     let mut manifest = cluster.manifest(size);
     manifest["spec"]["network"] = json!({ "httpPort": HTTP_PORT });
     manifest
 }
 
 /// The entries of the Secret `CLUSTER-PURPOSE-tls`, as text.
-pub(super) async fn certificates(cluster: &Cluster<'_>, purpose: &str) -> Result<Value> {
+pub(crate) async fn certificates(cluster: &Cluster<'_>, purpose: &str) -> Result<Value> {
     let cx = cluster.cx;
     let secrets: Api<Secret> = Api::namespaced(cx.world.client.clone(), &cx.namespace);
     let name = format!("{}-{purpose}-tls", cluster.name());
@@ -88,19 +93,19 @@ pub(super) async fn certificates(cluster: &Cluster<'_>, purpose: &str) -> Result
 }
 
 /// The DNS name of a seat.
-pub(super) fn member_host(cluster: &Cluster<'_>, seat: u32) -> String {
+pub(crate) fn member_host(cluster: &Cluster<'_>, seat: u32) -> String {
     let (name, namespace) = (cluster.name(), &cluster.cx.namespace);
     format!("{}.{name}-peer.{namespace}.svc.cluster.local", cluster.seat(seat))
 }
 
 /// The client URLs of these seats.
-pub(super) fn member_urls(cluster: &Cluster<'_>, seats: impl Iterator<Item = u32>) -> Vec<String> {
+pub(crate) fn member_urls(cluster: &Cluster<'_>, seats: impl Iterator<Item = u32>) -> Vec<String> {
     let url = |seat| format!("https://{}:2379", member_host(cluster, seat));
     seats.map(url).collect()
 }
 
 /// The URL of the client Service.
-pub(super) fn service_url(cluster: &Cluster<'_>) -> String {
+pub(crate) fn service_url(cluster: &Cluster<'_>) -> String {
     let host = service_host(cluster.name(), &cluster.cx.namespace);
     format!("https://{host}.cluster.local:2379")
 }

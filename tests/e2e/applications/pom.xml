@@ -1,0 +1,14 @@
+<!-- The version of jetcd that hack/applications.sh downloads. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>muster</groupId>
+  <artifactId>applications</artifactId>
+  <version>0</version>
+  <dependencies>
+    <dependency>
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-core</artifactId>
+      <version>0.8.7</version>
+    </dependency>
+  </dependencies>
+</project>
