@@ -2,8 +2,8 @@
 
 use clap::{Parser, Subcommand};
 
-use crate::config::Config;
-use crate::logs::LogFormat;
+use crate::pod::config::Config;
+use crate::process::logs::LogFormat;
 use crate::sidecar::install;
 use crate::upgrade_check::UpgradeCheck;
 

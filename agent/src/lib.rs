@@ -7,39 +7,26 @@
 //!           observe ▶ decide ▶ act    └────────┴──────────┘
 //! ```
 //!
-//! Two executables with the roles of the pod:
+//! Four folders are programs:
 //!
-//! - `sidecar`: the agent, its parent process, and the copy of the launcher for etcd's container;
-//! - `launcher`: process 1 of etcd's container;
-//! - `hook`: the preStop hook of etcd's container.
+//! - `sidecar`: the agent itself, which observes, asks `muster_membership`, and acts;
+//! - `launcher`: PID 1 of etcd's container;
+//! - `hook`: the preStop hook of that container;
+//! - `upgrade_check`: the etcd chart's Helm hook, which runs in a pod of its own.
 //!
-//! `upgrade_check` is the etcd chart's Helm hook, which runs in a pod of its own.
+//! They share the others. `etcd`, `kubernetes`, `net` and `volume` do the I/O, and `socket` connects the pod's containers. `pod`
+//! reads the pod's settings, `process` has the runtime and the log, and `wording` fits messages to their reader.
 //!
-//! `socket` is between them, and `volume` is what all containers see. `flags` has etcd's start flags, `etcd` and
-//! `kubernetes` are the edges, and `muster_membership` decides. `muster-launcher` is copied into each pod, so it is to be
-//! small: the linker leaves out what the launcher and the hook do not use.
+//! `muster-launcher` is copied into each pod, so it must stay small. The linker leaves out what the launcher and the hook do not use.
 
-mod backoff;
-mod certificates;
-mod child;
 mod cli;
-mod client_auth;
-mod config;
-mod environment;
 mod etcd;
-mod etcd_image;
-mod flags;
 mod hook;
-mod http_get;
 mod kubernetes;
 mod launcher;
-mod logs;
-mod one_line;
-mod pod_metrics;
-mod request_counts;
-mod root_password;
-mod runtime;
-mod secure_get;
+mod net;
+mod pod;
+mod process;
 mod sidecar;
 mod socket;
 mod upgrade_check;
@@ -51,6 +38,7 @@ use std::process::ExitCode;
 use cli::Command;
 pub use cli::Options;
 pub use launcher::program::run_beside_etcd;
+use process::{logs, runtime};
 
 /// Plays the role that the command line names, to its end.
 #[must_use]

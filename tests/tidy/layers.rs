@@ -17,6 +17,16 @@ struct Layers {
 
 const LAYERS: &[Layers] = &[
     Layers {
+        program: "agent/src/",
+        parent: &[],
+        order: "bin, cli > sidecar, upgrade_check > launcher > hook > etcd, kubernetes > net > pod > socket, volume > process > wording",
+    },
+    Layers {
+        program: "agent/src/",
+        parent: &["sidecar"],
+        order: "run, supervise, install > agent > act > report > maintenance > observe > leadership, rollback > member > context, metrics > clock, flags, pod_metrics",
+    },
+    Layers {
         program: "crates/api/src/",
         parent: &[],
         order: "catalog, gate > crd > protocol > values",
@@ -34,7 +44,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "crates/membership/src/",
         parent: &[],
-        order: "decide > running > starting > recovery > advice, backoff, quorum, rejoin, transferee > types > timing",
+        order: "decide > running > starting > recovery > advice, backoff, leader_change, quorum, rejoin, transferee > types > timing",
     },
     Layers {
         program: "operator/src/",
@@ -165,7 +175,7 @@ mod tests {
                 ("a/inner.rs", "use super::Y;\nuse crate::b::B;"),
             ];
             places(
-                "agent",
+                "plugin",
                 &[&folder[..], &[("b.rs", "use crate::c::C;"), ("c.rs", c)]].concat(),
             )
         };

@@ -24,8 +24,8 @@ const FOR_AGENTS: &[&str] = &[
     "crate::sidecar",
     "crate::kubernetes",
     "crate::etcd",
-    "crate::certificates",
-    "crate::secure_get",
+    "crate::pod::certificates",
+    "crate::net::secure_get",
 ];
 
 /// The operator's stages that do no I/O and read no clock.

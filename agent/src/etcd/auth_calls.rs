@@ -11,7 +11,7 @@ use tonic::transport::{Channel, Endpoint};
 use tonic_prost::ProstCodec;
 
 use super::{Failure, failure};
-use crate::certificates::Certificates;
+use crate::pod::certificates::Certificates;
 
 /// The timeout of each request, which goes through raft.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);

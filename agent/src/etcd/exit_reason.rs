@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::one_line::one_line;
+use crate::wording::one_line::one_line;
 
 /// A line of etcd's log.
 #[derive(Deserialize)]
@@ -73,7 +73,7 @@ fn clause(words: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::one_line::LONGEST;
+    use crate::wording::one_line::LONGEST;
 
     fn words(lines: &[&str]) -> Option<String> {
         let lines: Vec<String> = lines.iter().map(|line| (*line).to_owned()).collect();

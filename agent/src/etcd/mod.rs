@@ -32,8 +32,8 @@ use muster_membership::leader_change::RaftStatus;
 use muster_membership::{ClusterId, EtcdStatus, Identity, Member, MemberId, MemberList, Seat};
 use prometheus_client::metrics::counter::Counter;
 
-use crate::certificates::Certificates;
-use crate::request_counts::RequestCounts;
+use crate::net::request_counts::RequestCounts;
+use crate::pod::certificates::Certificates;
 pub(crate) use exit_reason::{exit_reason, is_disk_full};
 pub(crate) use peer_port::PeerPort;
 pub(crate) use quota::{DatabaseUsage, ListedMember};

@@ -8,8 +8,8 @@ use muster_http::client::Connection;
 use muster_membership::leader_change::{MessageKind, RaftMessage, Responder};
 use prost::Message as _;
 
-use crate::certificates::Certificates;
-use crate::secure_get::connect;
+use crate::net::secure_get::connect;
+use crate::pod::certificates::Certificates;
 
 /// The fields of `raftpb.Message` that an agent sets. All others, including the index, are 0 or empty.
 #[derive(prost::Message)]

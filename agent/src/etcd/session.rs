@@ -25,8 +25,8 @@ use tower::util::BoxCloneSyncService;
 
 use super::Failure;
 use super::auth_calls::AuthCalls;
-use crate::certificates::Certificates;
-use crate::root_password::{PREVIOUS, read_password};
+use crate::pod::certificates::Certificates;
+use crate::pod::root_password::{PREVIOUS, read_password};
 
 /// The pause after a login, if another one is unlikely to help.
 const PAUSE: Duration = Duration::from_secs(5);

@@ -13,9 +13,9 @@ use muster_membership::{ClusterId, MemberList};
 use serde::Deserialize;
 
 use super::member;
-use crate::certificates::Certificates;
-use crate::http_get::http_get;
-use crate::secure_get::secure_get;
+use crate::net::http_get::http_get;
+use crate::net::secure_get::secure_get;
+use crate::pod::certificates::Certificates;
 
 /// An entry as etcd writes it; what is empty is left out.
 #[derive(Debug, Deserialize)]

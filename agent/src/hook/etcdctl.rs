@@ -12,8 +12,8 @@ use muster_api::protocol::names::CLIENT_PORT;
 use serde::Deserialize;
 use tokio::process::Command;
 
-use crate::environment::Reader;
-use crate::{etcd_image, root_password};
+use crate::pod::environment::Reader;
+use crate::pod::{etcd_image, root_password};
 
 /// Time that a command gets: a pod that ends waits for it.
 const TIMEOUT: &str = "--command-timeout=2s";

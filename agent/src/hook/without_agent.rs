@@ -13,7 +13,7 @@ use muster_api::protocol::names::METRICS_PORT;
 use tokio::time::{Instant, sleep};
 
 use super::etcdctl::Etcdctl;
-use crate::http_get::http_get;
+use crate::net::http_get::http_get;
 
 /// Time that the local etcd gets to answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);

@@ -31,7 +31,7 @@ use tower::retry::RetryLayer;
 use tower::{BoxError, Service, ServiceBuilder};
 
 use super::clock::ApiClock;
-use crate::request_counts::RequestCounts;
+use crate::net::request_counts::RequestCounts;
 
 /// Time without a byte after which a connection is taken for dead. An API server sends a bookmark on each watch once a
 /// minute (kube-apiserver's `defaultBookmarkFrequency`), so a watch that lives is never silent for so long, and no

@@ -4,8 +4,8 @@ use hyper::{Request, Response};
 use kube::client::Body;
 use tower_test::mock::{self, Handle};
 
-use crate::certificates::Certificates;
-use crate::config::Config;
+use crate::pod::certificates::Certificates;
+use crate::pod::config::Config;
 
 /// The end at which requests arrive.
 pub(crate) type MockApi = Handle<Request<Body>, Response<Body>>;

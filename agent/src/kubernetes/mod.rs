@@ -30,7 +30,7 @@ pub(crate) use publish::{LeaderView, Publisher};
 pub(crate) use workload::WorkloadReader;
 
 use self::stateful_set::SeatSet;
-use crate::config::Config;
+use crate::pod::config::Config;
 
 /// Clients for the few objects that concern this agent.
 #[derive(Clone, Debug)]

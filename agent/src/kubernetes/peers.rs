@@ -9,7 +9,7 @@ use kube::api::ListParams;
 use muster_membership::{Endpoint, Seat};
 
 use super::Kubernetes;
-use crate::config::Config;
+use crate::pod::config::Config;
 
 /// The label with the Service that a slice belongs to.
 const SERVICE: &str = "kubernetes.io/service-name";

@@ -17,7 +17,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 use super::{Kubernetes, replacement};
-use crate::backoff::Backoff;
+use crate::net::backoff::Backoff;
 
 /// Time that a write gets; the operator waits for what is published.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);

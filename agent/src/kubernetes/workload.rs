@@ -24,7 +24,7 @@ use tokio::sync::watch;
 
 use super::stateful_set::SeatSet;
 use super::{Kubernetes, cluster, replacement};
-use crate::backoff::Backoff;
+use crate::net::backoff::Backoff;
 
 /// First and longest pause before a broken watch is begun again; up to twice as long by chance.
 const FIRST_PAUSE: Duration = Duration::from_millis(150);

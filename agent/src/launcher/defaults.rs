@@ -17,7 +17,7 @@ use std::{env, fs, thread};
 
 use muster_api::values::version::MinorVersion;
 
-use crate::environment::Reader;
+use crate::pod::environment::Reader;
 
 /// The soft memory limit of Go's runtime.
 const GOMEMLIMIT: &str = "GOMEMLIMIT";

@@ -10,8 +10,8 @@ use std::process::Command;
 
 use muster_api::protocol::image::{ETCDCTL, GUIDE};
 
-use crate::environment::{Reader, is_kept};
-use crate::{etcd_image, root_password};
+use crate::pod::environment::{Reader, is_kept};
+use crate::pod::{etcd_image, root_password};
 
 /// Replaces this process with `etcdctl`. Returns only the message about a failure to do so.
 pub(super) fn exec(etcd: &Path, arguments: impl Iterator<Item = OsString>) -> String {

@@ -33,9 +33,9 @@ use super::readiness::Readiness;
 use super::stop::{GracefulStop, KillCause};
 use super::tail::{Kept, Tail};
 use super::{probes, programs};
-use crate::backoff::Backoff;
-use crate::child::{self, Ended};
-use crate::environment;
+use crate::net::backoff::Backoff;
+use crate::pod::environment;
+use crate::process::child::{self, Ended};
 use crate::socket::protocol::{Activity, Exit, FromAgent, LaunchId, Lock, StartOrder, ToAgent};
 use crate::volume::{VolumeLock, wal};
 

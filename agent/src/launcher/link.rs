@@ -7,7 +7,7 @@ use tokio::net::UnixStream;
 use tokio::sync::mpsc;
 use tokio::time::sleep;
 
-use crate::backoff::Backoff;
+use crate::net::backoff::Backoff;
 use crate::socket::protocol::{self, FromAgent, Lines, ToAgent};
 
 const FIRST_PAUSE: Duration = Duration::from_millis(20);

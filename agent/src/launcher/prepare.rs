@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use super::headroom::{self, Memory};
 use super::programs;
 use super::tail::Tail;
-use crate::child::{self, Ended};
+use crate::process::child::{self, Ended};
 use crate::socket::protocol::{PrepareOrder, Preparer};
 
 /// The interval between two checks of the headroom. `etcdutl` takes far less than the margins in this time.

@@ -8,7 +8,8 @@ use std::process::ExitCode;
 use super::config::LaunchConfig;
 use super::etcdctl;
 use super::launch::launch;
-use crate::{hook, logs, runtime};
+use crate::hook;
+use crate::process::{logs, runtime};
 
 /// The exit code for a wrong command line.
 const USAGE: u8 = 2;

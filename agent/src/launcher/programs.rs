@@ -8,8 +8,8 @@ use std::process::{Child, Command, Stdio};
 use muster_api::protocol::image::{ETCDCTL, ETCDUTL};
 
 use super::defaults;
-use crate::environment::Reader;
-use crate::etcd_image;
+use crate::pod::environment::Reader;
+use crate::pod::etcd_image;
 use crate::socket::protocol::{RestoreOrder, StartOrder};
 
 /// The names of the programs that the image of `etcd` lacks.

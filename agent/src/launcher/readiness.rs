@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::http_get::{HttpConnection, ask_for};
+use crate::net::http_get::{HttpConnection, ask_for};
 
 /// Interval at which an etcd that is not ready is asked.
 const ASK_SOON: Duration = Duration::from_millis(100);
@@ -136,8 +136,8 @@ mod tests {
     use tokio::net::TcpListener;
 
     use super::*;
-    use crate::http_get::HttpConnection;
     use crate::launcher::probes::serve;
+    use crate::net::http_get::HttpConnection;
 
     pub(super) fn is_ready(readiness: &Readiness) -> bool {
         assert_eq!(readiness.answer().status == StatusCode::OK, readiness.is_ready());

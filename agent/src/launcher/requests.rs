@@ -9,7 +9,7 @@ use std::time::Duration;
 use muster_api::protocol::names::METRICS_PORT;
 use tokio::time::sleep;
 
-use crate::http_get::http_get;
+use crate::net::http_get::http_get;
 
 /// The time without a request after which all clients have moved, and the last response has been sent.
 const QUIET: Duration = Duration::from_millis(250);

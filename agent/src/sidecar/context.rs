@@ -7,9 +7,9 @@ use muster_api::protocol::names::{CLIENT_PORT, Names};
 use muster_api::protocol::transport::PeerListener;
 use muster_membership::{Seat, Time};
 
-use crate::config::Config;
 use crate::etcd::{Etcd, PendingRequests, is_disk_full};
 use crate::kubernetes::{BirthStore, Kubernetes, PeerAddress, WorkloadReader};
+use crate::pod::config::Config;
 use crate::socket::server::LauncherHandle;
 use crate::volume::LastGood;
 

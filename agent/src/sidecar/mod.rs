@@ -1,22 +1,20 @@
 //! The agent next to etcd: `muster-agent serve`.
 //!
 //! [`supervise`] keeps [`run`] running, whose loop observes, decides, publishes and acts. [`install`] copies the launcher to
-//! where etcd's container can run it. A module imports only from modules to its right:
-//!
-//! ```text
-//!   run > agent > act > report > maintenance > observe > member > context, metrics, clock
-//! ```
+//! where etcd's container can run it. ARCHITECTURE.md has the order in which the modules may import each other.
 
 mod act;
 mod agent;
 mod clock;
 mod context;
+mod flags;
 pub(crate) mod install;
 mod leadership;
 mod maintenance;
 mod member;
 mod metrics;
 mod observe;
+mod pod_metrics;
 mod report;
 pub(crate) mod run;
 pub(crate) mod supervise;

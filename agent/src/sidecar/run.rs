@@ -13,9 +13,9 @@ use super::context::Context;
 use super::maintenance::Maintenance;
 use super::metrics::{AgentMetrics, count_requests};
 use super::report::{Reporter, http};
-use crate::config::Config;
 use crate::kubernetes::{ApiClock, EventWriter, Kubernetes, Publisher, WorkloadReader, connect};
-use crate::request_counts::RequestCounts;
+use crate::net::request_counts::RequestCounts;
+use crate::pod::config::Config;
 use crate::socket::server::{self, AgentSocket, LauncherState, LeaveRequest};
 
 /// Runs the agent until the process exits.

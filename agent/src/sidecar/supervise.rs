@@ -22,8 +22,8 @@ use rustix::process::Pid;
 use signal_hook::consts::{SIGCHLD, SIGINT, SIGTERM};
 use signal_hook::{flag, low_level::pipe};
 
-use crate::backoff::Backoff;
-use crate::child::{self, Ended};
+use crate::net::backoff::Backoff;
+use crate::process::child::{self, Ended};
 
 /// First and longest pause before the worker is started again.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);

@@ -12,7 +12,7 @@ use muster_api::Names;
 
 use self::decide::{Change, Refusal, decide, pods_to_restart};
 use crate::kubernetes::{ApiClock, connect};
-use crate::request_counts::RequestCounts;
+use crate::net::request_counts::RequestCounts;
 
 mod decide;
 mod read;

@@ -23,7 +23,7 @@ use muster_api::values::version::Version;
 use serde_json::Value;
 
 use super::decide::{Found, FoundPod, FoundSet};
-use crate::http_get::http_get;
+use crate::net::http_get::http_get;
 
 /// The time after which the kubelet, too, considers a crash loop over.
 const LATELY: Duration = Duration::from_secs(600);

@@ -5,6 +5,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+pub(crate) mod one_line;
 #[cfg(test)]
 mod tests;
 

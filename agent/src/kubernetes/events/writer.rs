@@ -9,7 +9,7 @@ use kube::runtime::events::{Event, EventType, Recorder, Reporter};
 use tokio::sync::{mpsc, watch};
 
 use super::SeatEvent;
-use crate::config::Config;
+use crate::pod::config::Config;
 
 /// Events that may wait; more are dropped.
 const QUEUE: usize = 32;

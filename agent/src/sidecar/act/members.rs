@@ -9,9 +9,9 @@ use muster_membership::{ClusterId, Identity, MemberId, Reading};
 use tokio::time::timeout;
 
 use super::Executor;
-use crate::certificates::Certificates;
 use crate::etcd::Failure;
-use crate::secure_get::secure_get;
+use crate::net::secure_get::secure_get;
+use crate::pod::certificates::Certificates;
 use crate::sidecar::leadership::Transfer;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;

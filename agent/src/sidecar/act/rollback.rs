@@ -7,7 +7,7 @@ use muster_membership::{Reading, RollbackStep};
 
 use super::Executor;
 use super::volume::set_aside;
-use crate::flags::restore_args;
+use crate::sidecar::flags::restore_args;
 use crate::sidecar::member::{LocalMember, opened};
 use crate::socket::protocol::{PrepareOrder, RestoreOrder};
 use crate::volume::archive::ROLLED_BACK;

@@ -32,7 +32,7 @@ use tokio::task::AbortHandle;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::Executor;
-use crate::certificates::Certificates;
+use crate::pod::certificates::Certificates;
 use crate::sidecar::member::LocalMember;
 use crate::volume::database::{self, OverQuota, TooNew};
 use crate::volume::staged::{NoRoom, check_room};

@@ -12,13 +12,13 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::task::Task;
-use crate::certificates::Certificates;
-use crate::client_auth::root_token;
 use crate::etcd::authentication::{Login, disable, let_agents_in};
 use crate::etcd::{Etcd, Failure};
 use crate::kubernetes::WorkloadReader;
-use crate::root_password::read_password;
+use crate::pod::certificates::Certificates;
+use crate::pod::root_password::read_password;
 use crate::sidecar::context::Context;
+use crate::sidecar::flags::client_auth::root_token;
 use crate::sidecar::member::MemberView;
 
 /// The interval before a failed step is retried.

@@ -9,9 +9,9 @@ use muster_api::protocol::status_report::{DiskReport, StatusReport};
 use muster_membership::transferee::{self, Transferee};
 use muster_membership::{ClusterId, EtcdStatus, Identity};
 
-use crate::config::Config;
 use crate::etcd::{Failure, ListedMember};
-use crate::secure_get::KeptConnections;
+use crate::net::secure_get::KeptConnections;
+use crate::pod::config::Config;
 use crate::sidecar::context::Context;
 use crate::sidecar::leadership::Transfer;
 use crate::sidecar::observe::read_report;

@@ -18,10 +18,10 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::followers::report_of;
-use crate::config::Config;
 use crate::etcd::{Etcd, ListedMember, StatusAnswer};
-use crate::pod_metrics::{LastCompaction, MetricsPage};
+use crate::pod::config::Config;
 use crate::sidecar::context::Context;
+use crate::sidecar::pod_metrics::{LastCompaction, MetricsPage};
 
 /// The interval between checks, in seconds. They begin with each minute of the clock, so that all agents pick the same
 /// compaction, even if etcd compacts every few seconds.

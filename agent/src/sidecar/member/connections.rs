@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use muster_membership::Time;
 
-use crate::one_line::one_line;
+use crate::wording::one_line::one_line;
 
 /// How long a connection has to fail before it is named. A pod that starts takes less.
 const PATIENCE: Duration = Duration::from_secs(10);

@@ -7,7 +7,7 @@ use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::metrics::{MetricType, TypedMetric};
 
-use crate::certificates::{Certificates, Validity};
+use crate::pod::certificates::{Certificates, Validity};
 
 /// A collector that reads the files at each scrape, because the kubelet may replace them at any time.
 #[derive(Debug)]

@@ -26,9 +26,9 @@ use self::leave_duration::LeaveTimer;
 use self::membership_changes::MembershipChange;
 use self::volume_usage::VolumeUsage;
 use self::wait_time::{WaitLabel, WaitTimes};
-use crate::config::Config;
 use crate::etcd::Etcd;
-use crate::request_counts::RequestCounts;
+use crate::net::request_counts::RequestCounts;
+use crate::pod::config::Config;
 
 /// Buckets for the time until a seat votes, in seconds: from a new cluster on an idle machine to a database of
 /// gigabytes.
@@ -266,8 +266,8 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::certificates::Certificates;
     use crate::kubernetes::mock_api::config;
+    use crate::pod::certificates::Certificates;
 
     fn encoded(registry: &Registry) -> String {
         let mut text = String::new();

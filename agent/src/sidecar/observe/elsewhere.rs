@@ -15,7 +15,7 @@ use super::old_limits::quota_gap;
 use super::old_users::Credentials;
 use super::unread::Cause;
 use crate::etcd::DatabaseUsage;
-use crate::root_password::read_password;
+use crate::pod::root_password::read_password;
 use crate::sidecar::member::LocalMember;
 
 /// The responses of the external members.

@@ -6,10 +6,10 @@ use muster_membership::{Launcher, Reading};
 use super::Observer;
 use crate::etcd::corruption::tells_of_corruption;
 use crate::etcd::is_disk_full;
-use crate::one_line::one_line;
 use crate::sidecar::member::LocalMember;
 use crate::socket::protocol::{Exit, Lock};
 use crate::socket::server::{LauncherPhase, LauncherState};
+use crate::wording::one_line::one_line;
 
 impl Observer {
     /// Records the launcher's state, and whether etcd's container is terminating, which it is once a preStop hook has

@@ -35,7 +35,7 @@ use super::context::Context;
 use super::member::LocalMember;
 use crate::etcd::LIST_TIMEOUT;
 use crate::kubernetes::Slices;
-use crate::secure_get::KeptConnections;
+use crate::net::secure_get::KeptConnections;
 use crate::socket::protocol::LaunchId;
 
 /// Time that one etcd or agent gets to answer. An etcd's answer may come later: it counts at the next look.

@@ -16,11 +16,11 @@ use super::Observer;
 use super::PEER_TIMEOUT;
 use super::read::{merge_reading, timed};
 use super::unread::Cause;
-use crate::certificates::Certificates;
-use crate::config::Config;
 use crate::etcd::{Failure, StatusAnswer};
 use crate::kubernetes::PeerAddress;
-use crate::secure_get::KeptConnections;
+use crate::net::secure_get::KeptConnections;
+use crate::pod::certificates::Certificates;
+use crate::pod::config::Config;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::voters::settled_since;
 

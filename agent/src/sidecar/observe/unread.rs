@@ -6,7 +6,7 @@ use muster_membership::Unread;
 
 use crate::etcd::Failure;
 use crate::kubernetes::BirthFailure;
-use crate::one_line::one_line;
+use crate::wording::one_line::one_line;
 
 /// An error of a read.
 pub(super) trait Cause: std::fmt::Display {

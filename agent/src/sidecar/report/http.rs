@@ -11,8 +11,8 @@ use prometheus_client::registry::Registry;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-use crate::certificates::Certificates;
 use crate::kubernetes::{LeaderView, Publisher};
+use crate::pod::certificates::Certificates;
 use crate::wording::fitted;
 
 /// Serves the report, the metrics and the probes until the process exits.

@@ -75,6 +75,6 @@ async fn the_agent_hears_of_a_missing_etcdutl_before_anything_runs() {
         state.missing.iter().any(|name| name == "etcdutl")
     };
     assert!(!lacks(pod_with(MAKES)).await);
-    let in_path = crate::etcd_image::find("".as_ref(), "etcdutl").is_some();
+    let in_path = crate::pod::etcd_image::find("".as_ref(), "etcdutl").is_some();
     assert_eq!(lacks(Pod::new()).await, !in_path);
 }

@@ -9,9 +9,9 @@ use muster_api::protocol::names::METRICS_PORT;
 use tokio::time::sleep;
 
 use super::latency::Histogram;
-use crate::http_get::http_get;
-use crate::pod_metrics::MetricsPage;
+use crate::net::http_get::http_get;
 use crate::sidecar::context::Context;
+use crate::sidecar::pod_metrics::MetricsPage;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The number of requests whose median is the CPU delay.

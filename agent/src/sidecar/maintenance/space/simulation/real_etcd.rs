@@ -10,9 +10,9 @@ use muster_test_support::wait::{secs, until};
 use super::super::room::budget::Retention;
 use super::etcd::Cluster;
 use super::world::{BASE_MEMORY, MB, MIB};
-use crate::certificates::Certificates;
 use crate::etcd::Etcd;
-use crate::pod_metrics::MetricsPage;
+use crate::pod::certificates::Certificates;
+use crate::sidecar::pod_metrics::MetricsPage;
 use crate::volume::wal;
 
 const VALUE: u64 = 800_000;

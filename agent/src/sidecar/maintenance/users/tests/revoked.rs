@@ -6,7 +6,7 @@ use muster_api::protocol::birth::token_key;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::client_auth::root_token;
+use crate::sidecar::flags::client_auth::root_token;
 
 impl World {
     async fn log_in(&self, password: &str) -> String {

@@ -17,12 +17,12 @@ use tokio::net::TcpStream;
 use tokio::sync::watch;
 
 use super::super::UsersReconciler;
-use crate::certificates::Certificates;
-use crate::client_auth;
 use crate::etcd::Etcd;
 use crate::etcd::auth_store::AuthStore;
 use crate::kubernetes::mock_api::{MockApi, config, pair};
 use crate::kubernetes::{Kubernetes, WorkloadReader};
+use crate::pod::certificates::Certificates;
+use crate::sidecar::flags::client_auth;
 
 pub(super) const AGENTS: &str = "muster-member-test";
 pub(super) const ROOT_PASSWORD: &str = "root-password";

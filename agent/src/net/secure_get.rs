@@ -9,10 +9,10 @@ use hyper::body::Bytes;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
-use crate::certificates::Certificates;
-use crate::http_get::{HttpConnection, ask_for};
+use crate::net::http_get::{HttpConnection, ask_for};
+use crate::pod::certificates::Certificates;
 
-/// The same as [`http_get`](crate::http_get::http_get), over TLS if the cluster uses it.
+/// The same as [`http_get`](crate::net::http_get::http_get), over TLS if the cluster uses it.
 ///
 /// # Errors
 /// As there, or the other side is not of the cluster.

@@ -10,7 +10,7 @@
 //! | `--advertise-client-urls` | the seat's DNS name, as in its peer URL |
 //! | `--initial-advertise-peer-urls` | the seat's peer URL |
 //! | `--cert-file` and the like | the pod's certificates, where the cluster uses TLS |
-//! | `--trusted-ca-file`, `--client-cert-file`, `--auth-token` | with TLS; these come from [`crate::client_auth`] |
+//! | `--trusted-ca-file`, `--client-cert-file`, `--auth-token` | with TLS; these come from [`crate::sidecar::flags::client_auth`] |
 //! | `--auto-compaction-mode`, `--auto-compaction-retention` | an hour of history, unless the further options say otherwise or a migration is under way |
 //! | the further options | as the EtcdCluster's spec has them |
 //! | `--initial-cluster` | the plan's: this seat alone, or the members that this one joins |
@@ -21,13 +21,15 @@
 //! `server/etcdserver/bootstrap.go`). `new` is never given for a resume, so that a volume whose log is gone
 //! cannot found a second cluster.
 
+pub(super) mod client_auth;
+
 use std::path::Path;
 
 use muster_api::crd::compaction::{USUAL_COMPACTION, has_default_compaction};
 use muster_api::protocol::names::{CLIENT_PORT, Certificate, METRICS_PORT};
 use muster_membership::StartPlan;
 
-use crate::certificates::Certificates;
+use crate::pod::certificates::Certificates;
 
 /// The part of the flags that is the same for every start of a seat.
 #[derive(Debug, Clone, Copy)]

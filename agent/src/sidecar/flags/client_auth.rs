@@ -21,7 +21,7 @@ use rcgen::{CertificateParams, DistinguishedName, DnType, IsCa, KeyPair};
 use ring::hmac;
 use serde_json::json;
 
-use crate::certificates::Certificates;
+use crate::pod::certificates::Certificates;
 use crate::volume::identity::write_atomically;
 
 /// A year. Default tokens are extended by each use, so existing clients may never log in a second time. A token is useless

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use muster_http::StatusCode;
 
-use crate::http_get::http_get;
+use crate::net::http_get::http_get;
 
 /// The revision up to which etcd has forgotten its history: -1 before the first time.
 const FORGOTTEN: &str = "etcd_debugging_mvcc_compact_revision";

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use clap::Args;
 use muster_api::protocol::names::{Names, search_domain};
 
-use crate::certificates::Certificates;
+use crate::pod::certificates::Certificates;
 use crate::volume::Home;
 
 /// The agent's settings, which the pod template passes as environment variables.
@@ -54,7 +54,7 @@ pub(crate) struct Config {
     #[arg(long, env = "MUSTER_API_SERVER")]
     pub(crate) api_server: Option<hyper::Uri>,
     /// File with root's password, in a pod of the etcd chart.
-    #[arg(long, env = crate::root_password::VARIABLE)]
+    #[arg(long, env = crate::pod::root_password::VARIABLE)]
     pub(crate) password_file: Option<std::path::PathBuf>,
     /// The cluster's certificates.
     #[command(flatten)]
