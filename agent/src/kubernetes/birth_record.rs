@@ -11,8 +11,8 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{ObjectMeta, PostParams};
 use muster_api::HexId;
-use muster_api::protocol::birth::rollback::{PROGRESS, REQUEST};
 use muster_api::protocol::birth::{BirthRecord, Claim, Formed, Founding};
+use muster_api::protocol::rollback::record::{PROGRESS, REQUEST};
 use muster_api::protocol::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, BirthPhase, ClusterId, Seat};
 

@@ -16,5 +16,6 @@ mod metrics;
 mod observe;
 mod pod_metrics;
 mod report;
+mod rollback;
 pub(crate) mod run;
 pub(crate) mod supervise;

@@ -11,7 +11,7 @@ use k8s_openapi::api::admissionregistration::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::protocol::names::{BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, GROUP};
-use muster_api::protocol::orders::rollback::ROLLBACK;
+use muster_api::protocol::rollback::order::ROLLBACK;
 
 use super::operator::{NAME, everywhere};
 use super::{crd, manifest, yaml};

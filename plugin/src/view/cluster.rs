@@ -6,7 +6,7 @@ use kube::ResourceExt as _;
 use muster_api::HexId;
 use muster_api::crd::endpoints::Endpoints;
 use muster_api::crd::status::LastBackup;
-use muster_api::protocol::orders::rollback::{ROLLBACK, RollbackStatus};
+use muster_api::protocol::rollback::order::{ROLLBACK, RollbackStatus};
 use muster_api::protocol::snapshot_source::SnapshotSource;
 use muster_api::protocol::workload;
 use serde::Serialize;

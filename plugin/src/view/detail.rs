@@ -9,7 +9,7 @@ use muster_api::crd::conditions::{PROGRESSING, READY};
 use muster_api::crd::endpoints::Endpoints;
 use muster_api::crd::status::LastBackup;
 use muster_api::crd::users::UserStatus;
-use muster_api::protocol::orders::rollback::RollbackPhase;
+use muster_api::protocol::rollback::order::RollbackPhase;
 use serde::Serialize;
 
 use super::cluster::ClusterLine;
@@ -244,7 +244,7 @@ mod tests {
         example.cluster.status.as_mut().unwrap().rollback = serde_json::from_value(failed).unwrap();
         assert!(!detail(&detail_of(&example), false, NOW).contains("No segment."));
         example.cluster.metadata.annotations =
-            Some([(muster_api::protocol::orders::rollback::ROLLBACK.into(), "o".into())].into());
+            Some([(muster_api::protocol::rollback::order::ROLLBACK.into(), "o".into())].into());
         assert!(detail(&detail_of(&example), false, NOW).contains("No segment."));
     }
 

@@ -1,7 +1,7 @@
 //! What is wrong in a cluster although no condition says so, because it serves as before. `why` and `doctor` show these.
 
 use muster_api::Reason;
-use muster_api::protocol::orders::rollback::RollbackPhase;
+use muster_api::protocol::rollback::order::RollbackPhase;
 
 use super::detail::ClusterDetail;
 use crate::failure_modes::{Subject, about};

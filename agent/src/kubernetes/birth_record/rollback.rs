@@ -2,8 +2,8 @@
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
-use muster_api::protocol::birth::rollback::{Progress, State};
 use muster_api::protocol::birth::{BirthRecord, Claim, Founding};
+use muster_api::protocol::rollback::record::{Progress, State};
 use muster_membership::{ClusterId, MemberId, Rollback, RollbackProgress, RollbackRequest, RollbackState, Seat};
 
 use super::{BirthFailure, BirthStore};
@@ -177,7 +177,7 @@ pub(super) fn seen(record: &BirthRecord, now: Timestamp) -> Rollback {
 
 #[cfg(test)]
 mod tests {
-    use muster_api::protocol::birth::rollback::{REQUEST, Request};
+    use muster_api::protocol::rollback::record::{REQUEST, Request};
 
     use super::*;
 

@@ -3,7 +3,6 @@
 
 mod learner_slots;
 mod members;
-mod rollback;
 mod snapshot_upload;
 mod start;
 mod token_key;
@@ -33,6 +32,7 @@ use super::metrics::AgentMetrics;
 use super::metrics::membership_changes;
 use super::observe::refusal;
 use super::report::Reporter;
+use super::rollback::act::roll_back;
 use crate::kubernetes::LeaderView;
 use crate::kubernetes::events::log::event_of_step;
 use crate::volume::{FoundingClaim, database, uuid_v4};
@@ -132,7 +132,7 @@ impl Executor {
             }
             Action::EndForSuccessor => Ok(self.ctx.launcher.send_end()?),
             Action::KeepDatabase => keep_database(member, why),
-            Action::Rollback(step) => self.roll_back(member, step, why).await,
+            Action::Rollback(step) => roll_back(&self.ctx, member, step, why).await,
             Action::ReturnClaim { volume } => self.return_claim(member, volume).await,
             Action::MarkFormed => {
                 member.observed.birth = Reading::default();

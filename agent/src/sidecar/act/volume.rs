@@ -4,12 +4,12 @@ use muster_api::HexId;
 use muster_membership::{ArchiveReason, Time};
 
 use super::Executor;
-use crate::sidecar::clock::wall_clock;
 use crate::sidecar::maintenance::wal_upgrade::WalMarker;
 use crate::sidecar::member::LocalMember;
+use crate::sidecar::member::archive::set_aside;
 use crate::sidecar::member::opened;
 use crate::volume::archive::LEARNER;
-use crate::volume::{self, Archiving, MinFree, Tombstone, Volume};
+use crate::volume::{MinFree, Tombstone};
 
 /// Archives that are kept, unless the disk is nearly full.
 const KEEP: usize = 1;
@@ -126,31 +126,6 @@ pub(super) fn keep_database(member: &mut LocalMember, why: &str) -> anyhow::Resu
     set_aside(member, "recovered".to_owned(), why, false, |volume, archiving| {
         volume.keep_database(&file, archiving)
     })
-}
-
-pub(super) fn set_aside(
-    member: &mut LocalMember,
-    reason: String,
-    why: &str,
-    corrupt: bool,
-    how: impl FnOnce(&mut Volume, Archiving) -> volume::Result<()>,
-) -> anyhow::Result<()> {
-    let data = member.observed.disk.wal.or(member.observed.disk.join);
-    let archiving = Archiving {
-        reason,
-        why: why.to_owned(),
-        at: wall_clock(),
-        member_id: data.map(|data| data.member.0),
-        cluster_id: data.map(|data| data.cluster.0),
-        random: rand::random(),
-        discarded_corrupt: member.observed.disk.corrupt_before || corrupt,
-    };
-    let result = how(opened(&mut member.volume)?, archiving);
-    if result.is_err() {
-        // Opening it again finishes what was begun.
-        member.volume = None;
-    }
-    Ok(result?)
 }
 
 pub(super) fn prune_archives(member: &mut LocalMember) -> anyhow::Result<()> {

@@ -2,6 +2,7 @@
 //!
 //! `observe` fills it in, `act` invalidates what an action makes stale, and everything else only reads it.
 
+pub(crate) mod archive;
 mod connections;
 pub(crate) mod drain;
 pub(crate) mod voters;

@@ -12,7 +12,6 @@ mod old_limits;
 mod old_users;
 mod peers;
 mod read;
-mod rollback;
 mod snapshot;
 mod unread;
 mod volume;
@@ -33,6 +32,7 @@ use self::read::{merge_reading, read_if};
 pub(super) use self::unread::refusal;
 use super::context::Context;
 use super::member::LocalMember;
+use super::rollback::observe::RollbackObserver;
 use crate::etcd::LIST_TIMEOUT;
 use crate::kubernetes::Slices;
 use crate::net::secure_get::KeptConnections;
@@ -75,8 +75,7 @@ pub(crate) struct Observer {
     old_limits: OldLimits,
     /// The agents' access to that cluster.
     old_users: OldUsers,
-    /// The rollback for which the WAL was checked, whether it has a later membership change, and its last index.
-    reconfigured: Option<(String, (bool, u64))>,
+    rollback: RollbackObserver,
 }
 
 impl Observer {
@@ -91,7 +90,7 @@ impl Observer {
             exits_seen: 0,
             old_limits: OldLimits::default(),
             old_users: OldUsers::default(),
-            reconfigured: None,
+            rollback: RollbackObserver::default(),
         }
     }
 
@@ -125,8 +124,7 @@ impl Observer {
         self.check_new_learner(member).await;
         forget_failed_starts(member);
         self.look_for_snapshot(member);
-        self.look_at_preparation(member);
-        self.look_for_reconfiguration(member).await;
+        self.rollback.observe(&self.ctx, member).await;
         let now = self.ctx.now();
         if self.ctx.launcher.state().draining {
             member.drain.note_accepted(accepted::accepted_connections(), now);

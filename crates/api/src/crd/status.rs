@@ -11,7 +11,7 @@ use crate::crd::auth::AuthStatus;
 use crate::crd::endpoints::Endpoints;
 use crate::crd::users::UserStatus;
 use crate::protocol::orders::replacement::{Answer, Order};
-use crate::protocol::orders::rollback::RollbackStatus;
+use crate::protocol::rollback::order::RollbackStatus;
 use crate::protocol::snapshot_source::SnapshotSource;
 pub use crate::protocol::status_report::{Quorum, SeatPhase};
 use crate::values::id::HexId;

@@ -11,6 +11,7 @@ pub mod image;
 pub mod names;
 pub mod orders;
 pub mod restore_point;
+pub mod rollback;
 pub mod snapshot_source;
 pub mod status_report;
 pub mod transport;

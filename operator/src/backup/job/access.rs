@@ -7,8 +7,8 @@ use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::crd::logs::LogFormat;
-use muster_api::protocol::birth::rollback::Request;
 use muster_api::protocol::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
+use muster_api::protocol::rollback::record::Request;
 use muster_api::protocol::workload::replicas;
 
 use crate::backup::BackupCause;

@@ -7,7 +7,7 @@ use muster_api::Names;
 use muster_api::catalog::Lineage;
 use muster_api::crd::backup::BackupJob;
 use muster_api::crd::backup::store::BackupStore;
-use muster_api::protocol::birth::rollback::Request;
+use muster_api::protocol::rollback::record::Request;
 use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::version::Version;
 

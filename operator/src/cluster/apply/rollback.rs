@@ -5,8 +5,8 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::Patch;
 use kube::{Api, Resource, ResourceExt};
 use muster_api::crd::cluster::EtcdCluster;
-use muster_api::protocol::birth::rollback::{HINT, REQUEST};
-use muster_api::protocol::orders::rollback::{ROLLBACK_MANAGER, RollbackStatus};
+use muster_api::protocol::rollback::order::{ROLLBACK_MANAGER, RollbackStatus};
+use muster_api::protocol::rollback::record::{HINT, REQUEST};
 use serde_json::json;
 
 use super::Target;

@@ -4,9 +4,9 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 use muster_api::protocol::birth::key;
-use muster_api::protocol::birth::rollback::REQUEST;
 use muster_api::protocol::names::{CLUSTER_LABEL, Names};
-use muster_api::protocol::orders::rollback::RollbackStatus;
+use muster_api::protocol::rollback::order::RollbackStatus;
+use muster_api::protocol::rollback::record::REQUEST;
 
 use super::ObservedCluster;
 use crate::k8s::ownership::belongs_to;

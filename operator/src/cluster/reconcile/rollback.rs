@@ -7,9 +7,9 @@ use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::EtcdBackup;
-use muster_api::protocol::birth::rollback::{HINT, Request};
 use muster_api::protocol::names::Names;
-use muster_api::protocol::orders::rollback::{Order, RollbackPhase, RollbackStatus, Source};
+use muster_api::protocol::rollback::order::{Order, RollbackPhase, RollbackStatus, Source};
+use muster_api::protocol::rollback::record::{HINT, Request};
 
 use crate::backup::job::access::Access;
 use crate::backup::job::observe::{self, JobView};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Api, ResourceExt as _};
-use muster_api::protocol::orders::rollback::{Order, ROLLBACK, RollbackPhase};
+use muster_api::protocol::rollback::order::{Order, ROLLBACK, RollbackPhase};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -97,7 +97,7 @@ async fn annotate(kubernetes: &ApiAccess, cluster: &ClusterObject, order: Option
 
 #[cfg(test)]
 mod tests {
-    use muster_api::protocol::orders::rollback::RollbackStatus;
+    use muster_api::protocol::rollback::order::RollbackStatus;
 
     use super::*;
 

@@ -4,7 +4,7 @@ use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
 use muster_api::crd::backup::BackupSnapshot;
 use muster_api::protocol::archiver::RevisionAt;
-use muster_api::protocol::orders::rollback::Source;
+use muster_api::protocol::rollback::order::Source;
 use muster_api::values::restore_target::RestoreTarget;
 
 use crate::text::{age, paragraph};

@@ -4,7 +4,7 @@
 use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
 use muster_api::catalog::{Catalog, Found, Lineage, Point, Scope, Span, Timeline};
-use muster_api::protocol::orders::rollback::Source;
+use muster_api::protocol::rollback::order::Source;
 use muster_api::values::restore_target::RestoreTarget;
 
 use super::preview::Goal;

@@ -1,7 +1,7 @@
 //! Reads the value of `--to`, in the forms that people have at hand.
 
 use k8s_openapi::jiff::Timestamp;
-use muster_api::protocol::orders::rollback::Source;
+use muster_api::protocol::rollback::order::Source;
 use muster_api::values::restore_target::{RestoreTarget, TargetError};
 use muster_api::values::time;
 

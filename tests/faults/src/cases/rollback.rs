@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use muster_agent::volume::wal;
-use muster_api::protocol::birth::rollback::{REQUEST, Request, State};
 use muster_api::protocol::birth::{BirthRecord, Founding, key};
+use muster_api::protocol::rollback::record::{REQUEST, Request, State};
 use tokio::time::timeout;
 
 use super::restore::{self, PATIENCE, PAUSE};

@@ -7,9 +7,10 @@ use std::rc::Rc;
 
 use muster_api::crd::leader_change::LeaderChange;
 use muster_api::crd::slow_disk::SlowDiskPolicy;
-use muster_api::protocol::birth::{BirthRecord, rollback};
+use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::names::Names;
 use muster_api::protocol::orders::replacement::{Order, REPLACE};
+use muster_api::protocol::rollback::record as rollback;
 use muster_api::protocol::transport::PeerListener;
 use muster_api::protocol::workload::{LEADER_CHANGE, PEER_LISTENER, RETIRE, SHRINK, SLOW_DISK_POLICY};
 use serde_json::{Value, json};

@@ -16,7 +16,6 @@ use crate::values::id::HexId;
 
 mod peer_service;
 mod revisions;
-pub mod rollback;
 #[cfg(test)]
 mod tests;
 pub mod token_key;

@@ -3,8 +3,8 @@
 use muster_api::Reason;
 use muster_api::protocol::backup_result::BackupResult;
 use muster_api::protocol::birth::BirthRecord;
-use muster_api::protocol::birth::rollback::{Progress, Request, State};
-use muster_api::protocol::orders::rollback::{Order, ROLLBACK, RollbackPhase, ordered};
+use muster_api::protocol::rollback::order::{Order, ROLLBACK, RollbackPhase, ordered};
+use muster_api::protocol::rollback::record::{Progress, Request, State};
 
 use super::{RollbackPlan, Scene};
 use crate::backup::job::observe::JobView;

@@ -2,7 +2,7 @@
 
 use muster_api::crd::status::{Role, SeatStatus};
 use muster_api::protocol::image::{ETCDUTL, GUIDE};
-use muster_api::protocol::orders::rollback::Order;
+use muster_api::protocol::rollback::order::Order;
 use muster_api::protocol::workload;
 use muster_api::values::revision::RevisionScale;
 

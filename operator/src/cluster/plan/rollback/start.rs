@@ -5,8 +5,8 @@ use muster_api::Reason;
 use muster_api::catalog::Lineage;
 use muster_api::catalog::sources::{continuous_schedule, snapshot_of};
 use muster_api::crd::backup::EtcdBackupSpec;
-use muster_api::protocol::birth::rollback::Request;
-use muster_api::protocol::orders::rollback::{Order, Source, TIME_TO_START};
+use muster_api::protocol::rollback::order::{Order, Source, TIME_TO_START};
+use muster_api::protocol::rollback::record::Request;
 use muster_api::values::time;
 
 use super::{RollbackPlan, Scene, Sources};

@@ -6,10 +6,10 @@ use k8s_openapi::api::batch::v1::Job;
 use muster_api::HexId;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::protocol::birth::key;
-use muster_api::protocol::birth::rollback::REQUEST;
 use muster_api::protocol::names::CLUSTER_LABEL;
 use muster_api::protocol::orders::replacement::REPLACE;
-use muster_api::protocol::orders::rollback::ROLLBACK;
+use muster_api::protocol::rollback::order::ROLLBACK;
+use muster_api::protocol::rollback::record::REQUEST;
 use serde_json::{Value, json};
 
 use super::*;

@@ -2,7 +2,7 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use muster_api::protocol::backup_result::{BackupFailure, BackupResult};
-use muster_api::protocol::birth::rollback::PROGRESS;
+use muster_api::protocol::rollback::record::PROGRESS;
 use muster_api::protocol::workload::{APPLIED_REPLICAS, APPLIED_SIZE};
 
 use super::*;

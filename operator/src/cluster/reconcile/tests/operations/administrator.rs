@@ -5,7 +5,7 @@ use muster_api::Reason;
 use muster_api::crd::tls::{PlaintextClients, TlsMode};
 use muster_api::gate::Act;
 use muster_api::protocol::orders::replacement::{Order, REPLACE};
-use muster_api::protocol::orders::rollback::ROLLBACK;
+use muster_api::protocol::rollback::order::ROLLBACK;
 
 use super::world::{World, names};
 use crate::cluster::plan::copies;

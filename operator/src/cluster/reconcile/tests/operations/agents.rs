@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muster_api::crd::status::{MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
-use muster_api::protocol::birth::rollback::{Progress, State};
 use muster_api::protocol::birth::{BirthRecord, Claim, Formed, Founding};
 use muster_api::protocol::orders::replacement::{self, Answer, Order};
+use muster_api::protocol::rollback::record::{Progress, State};
 use muster_api::protocol::transport::PeerListener;
 use muster_api::protocol::workload;
 use muster_api::values::version::{MinorVersion, Version};

@@ -26,7 +26,7 @@
 use k8s_openapi::jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::BirthRecord;
+use crate::protocol::birth::BirthRecord;
 use crate::values::id::HexId;
 
 /// The birth record's key for the [`Request`], as JSON.

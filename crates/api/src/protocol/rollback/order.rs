@@ -104,7 +104,7 @@ fn read(text: &str) -> Result<Order, String> {
     if text.len() > LONGEST {
         return Err(format!("it is longer than {LONGEST} bytes"));
     }
-    let [cluster, to, timeline, backup, secret, ordered] = super::values(text, KEYS)?;
+    let [cluster, to, timeline, backup, secret, ordered] = crate::protocol::orders::values(text, KEYS)?;
     let source = match (to, timeline, backup) {
         (Some(to), _, None) => Source::Point {
             target: to.parse().map_err(|error| format!("to: {error}"))?,

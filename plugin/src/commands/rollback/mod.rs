@@ -17,7 +17,7 @@ use muster_api::crd::backup::store::AGE_IDENTITY;
 use muster_api::crd::backup::{EtcdBackup, EtcdBackupSpec};
 use muster_api::protocol::archiver::MARKER_INTERVAL;
 use muster_api::protocol::birth::BirthRecord;
-use muster_api::protocol::orders::rollback::{Order, Source};
+use muster_api::protocol::rollback::order::{Order, Source};
 use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::time;
 use muster_api::{HexId, Names};
@@ -290,7 +290,7 @@ async fn of_point(
 
 #[cfg(test)]
 mod tests {
-    use muster_api::protocol::orders::rollback::{RollbackPhase, RollbackStatus};
+    use muster_api::protocol::rollback::order::{RollbackPhase, RollbackStatus};
 
     use super::*;
 

@@ -2,24 +2,31 @@
 
 use muster_membership::{Launcher, Preparation, Prepared, RollbackState};
 
-use super::Observer;
 use crate::etcd::exit_reason;
+use crate::sidecar::context::Context;
 use crate::sidecar::member::LocalMember;
 use crate::socket::protocol::Preparer;
 use crate::volume::{Volume, wal};
 
-impl Observer {
-    /// Records the state of the preparation.
-    pub(super) fn look_at_preparation(&self, member: &mut LocalMember) {
+/// The rollback's part of the observe stage.
+#[derive(Debug, Default)]
+pub(crate) struct RollbackObserver {
+    /// The rollback for which the WAL was checked, whether it has a later membership change, and its last index.
+    reconfigured: Option<(String, (bool, u64))>,
+}
+
+impl RollbackObserver {
+    pub(crate) async fn observe(&mut self, ctx: &Context, member: &mut LocalMember) {
         // Before the volume: the launcher reports a success after the directory has its name.
-        let preparer = self.ctx.launcher.state().preparer;
+        let preparer = ctx.launcher.state().preparer;
         if let Some(volume) = &member.volume {
             member.observed.disk.rollback.preparation = preparation(preparer, volume, &member.observed.me.peer_url);
         }
+        self.check_wal(ctx, member).await;
     }
 
     /// Records whether the membership has changed since the switch began, and where the WAL ends. The WAL is read once per switch.
-    pub(super) async fn look_for_reconfiguration(&mut self, member: &mut LocalMember) {
+    async fn check_wal(&mut self, ctx: &Context, member: &mut LocalMember) {
         let observed = &member.observed;
         if !observed.disk.rollback.held || !matches!(observed.launcher, Launcher::AwaitingPlan { .. }) {
             self.reconfigured = None;
@@ -31,14 +38,13 @@ impl Observer {
         let own = observed.disk.wal.map(|wal| wal.cluster);
         let switch =
             progress.filter(|progress| progress.state == RollbackState::Switching && Some(progress.cluster) == own);
-        let Some((id, index)) = switch.and_then(|it| Some((it.id.clone(), self.ctx.birth.switch_index(&it.id)?)))
-        else {
+        let Some((id, index)) = switch.and_then(|it| Some((it.id.clone(), ctx.birth.switch_index(&it.id)?))) else {
             return;
         };
         let found = match self.reconfigured.take().filter(|(known, _)| *known == id) {
             Some((_, found)) => found,
             None => {
-                let data = self.ctx.config.data_dir();
+                let data = ctx.config.data_dir();
                 let read = move || anyhow::Ok((wal::changes_membership_after(&data, index)?, wal::last_index(&data)?));
                 match tokio::task::spawn_blocking(read).await {
                     Ok(Ok(found)) => found,

@@ -13,10 +13,10 @@ use kube::ResourceExt;
 use muster_api::crd::backup::EtcdBackup;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::status::EtcdClusterStatus;
-use muster_api::protocol::birth::rollback::{HINT, Progress, Request, State};
 use muster_api::protocol::birth::{BirthRecord, Founding};
 use muster_api::protocol::names::{BACKUP_OF, Names};
-use muster_api::protocol::orders::rollback::{Order, RollbackPhase, RollbackStatus, ordered};
+use muster_api::protocol::rollback::order::{Order, RollbackPhase, RollbackStatus, ordered};
+use muster_api::protocol::rollback::record::{HINT, Progress, Request, State};
 use muster_api::{Reason, digest};
 
 use crate::backup::job::observe::JobView;
