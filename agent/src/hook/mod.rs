@@ -9,10 +9,16 @@ mod without_agent;
 
 use std::path::PathBuf;
 
+use self::leave::LeaveEnd;
+
 /// Asks the agent, or does without, until the pod may end. `etcd` is the path of its executable.
 pub(crate) async fn play(etcd: PathBuf) {
     let say = |line: &str| eprintln!("{line}");
     let without_agent = || without_agent::serve_on(etcdctl::Etcdctl::beside(&etcd));
     let end = leave::leave(leave::LeaveConfig::default(), say, without_agent).await;
-    tracing::info!(?end, "preStop hook finished");
+    match end {
+        LeaveEnd::Done { left, why } => tracing::info!(left, "the preStop hook has finished: {why}"),
+        LeaveEnd::WithoutAgent => tracing::info!("the preStop hook has finished without the agent"),
+        LeaveEnd::Deadline => tracing::info!("the preStop hook has reached its deadline"),
+    }
 }

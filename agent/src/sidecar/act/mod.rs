@@ -2,6 +2,7 @@
 //! succeed.
 
 mod learner_slots;
+mod log;
 mod members;
 mod snapshot_upload;
 mod start;
@@ -19,6 +20,7 @@ use muster_membership::{Action, ClusterId, Decision, Reading, Time};
 use tokio::sync::Notify;
 
 use self::learner_slots::StartedSlots;
+use self::log::ActionLog;
 use self::snapshot_upload::SnapshotUpload;
 use self::volume::archive;
 use self::volume::keep_database;
@@ -85,6 +87,7 @@ impl Executor {
             let event = event_of_step(action, &member.observed, &decision.why);
             let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
             let change = membership_changes::kind(action, event.as_ref().map(|event| event.reason), own);
+            let log = ActionLog::of(action, &member.observed);
             let outcome = self.act(member, action, &decision.why, reporter).await;
             if action.is_workaround() {
                 continue;
@@ -93,11 +96,11 @@ impl Executor {
             match outcome {
                 Ok(()) => {
                     member.observed.setback = None;
-                    tracing::info!(?action, "done");
+                    log.done();
                     reporter.action_done(action, event);
                 }
                 Err(error) => {
-                    note_setback(member, action, refusal(&error));
+                    note_setback(member, action, &log, refusal(&error));
                     return;
                 }
             }
@@ -264,17 +267,15 @@ impl Executor {
 }
 
 /// Logs a failed action. Repeats of the same failure are logged at debug level.
-fn note_setback(member: &mut LocalMember, action: &Action, error: String) {
+fn note_setback(member: &mut LocalMember, action: &Action, log: &ActionLog, error: String) {
     let setback = Some((action.clone(), error));
     let Some((_, error)) = &setback else { return };
     let known = member.observed.setback.as_ref().is_some_and(|(before, words)| {
         // The token of a claim is another one each time.
         words == error && std::mem::discriminant(before) == std::mem::discriminant(action)
     });
-    if known {
-        tracing::debug!(?action, %error, "action failed again");
-    } else {
-        tracing::info!(?action, %error, "action failed");
+    log.failed(error, known);
+    if !known {
         member.observed.setback = setback;
     }
 }

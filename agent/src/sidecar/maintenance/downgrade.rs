@@ -115,11 +115,10 @@ async fn ask(etcd: Etcd, workload: Arc<WorkloadReader>, url: String, mut wish: w
                 DowngradeStep::Enable(to) => Some(to),
                 DowngradeStep::Cancel => None,
             };
+            let target = to.map_or("none".into(), |version| version.to_string());
             match etcd.downgrade(&url, to).await {
-                Ok(()) => tracing::info!(?step, "changed etcd's downgrade state"),
-                Err(error) => {
-                    tracing::info!(?step, %error, "failed to change etcd's downgrade state")
-                }
+                Ok(()) => tracing::info!("set etcd's downgrade target to {target}"),
+                Err(error) => tracing::info!(%error, "failed to set etcd's downgrade target to {target}"),
             }
         }
         sleep(PAUSE).await;

@@ -34,7 +34,9 @@ async fn disarm(etcd: Etcd, url: String, mut raised: watch::Receiver<bool>) {
     while raised.wait_for(|raised| *raised).await.is_ok() {
         match etcd.disarm_former_members(&url).await {
             Ok(members) if members.is_empty() => {}
-            Ok(members) => tracing::info!(?members, "disarmed the CORRUPT alarms of former members"),
+            Ok(members) => members
+                .iter()
+                .for_each(|member| tracing::info!(%member, "disarmed the CORRUPT alarm of a former member")),
             Err(error) => tracing::info!(%error, "failed to check for CORRUPT alarms of former members"),
         }
         sleep(PAUSE).await;

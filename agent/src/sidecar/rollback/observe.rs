@@ -46,10 +46,13 @@ impl RollbackObserver {
             None => {
                 let data = ctx.config.data_dir();
                 let read = move || anyhow::Ok((wal::changes_membership_after(&data, index)?, wal::last_index(&data)?));
-                match tokio::task::spawn_blocking(read).await {
-                    Ok(Ok(found)) => found,
-                    failure => {
-                        tracing::warn!(?failure, "cannot check the WAL for membership changes");
+                match tokio::task::spawn_blocking(read)
+                    .await
+                    .unwrap_or_else(|error| Err(error.into()))
+                {
+                    Ok(found) => found,
+                    Err(error) => {
+                        tracing::warn!(%error, "cannot check the WAL for membership changes");
                         (true, 0)
                     }
                 }
