@@ -49,6 +49,7 @@ async fn backup_and_restore(cx: &Ctx) -> Result<()> {
 
     cluster.put_data("after").await?;
     shell.follow("guides/restore.md").await?;
+    shell.follow("guides/rollback.md").await?;
     for (name, size) in [("restored", 3), ("decrypted", 1), ("etcd", 3)] {
         let restored = cx.cluster(name);
         restored.converged(size, secs(60)).await?;
