@@ -1,8 +1,8 @@
-//! Kinds of failures of requests to etcd, as the metrics count them.
+//! Classifies failed etcd requests for the request counter.
 
 use super::{Failure, UNHEALTHY};
 
-/// etcd's words in its errors (`rpctypes`), each with the kind of the failure.
+/// Substrings of etcd's error messages (`rpctypes`), each with its `result` label.
 const WORDS: [(&str, &str); 7] = [
     ("no leader", "no_leader"),
     ("leader changed", "no_leader"),
@@ -14,7 +14,7 @@ const WORDS: [(&str, &str); 7] = [
 ];
 
 impl Failure {
-    /// The kind of the failure, in one word.
+    /// The value of the `result` label for this failure.
     pub(super) fn kind(&self) -> &'static str {
         if self.is_of_user() {
             return "permission_denied";
@@ -24,7 +24,7 @@ impl Failure {
         named.map_or_else(
             || match self {
                 Self::Refused(_) => "refused",
-                // Mostly a connection that there is not.
+                // Usually a failed connection.
                 Self::Unknown(_) => "unavailable",
             },
             |(_, kind)| kind,
@@ -39,7 +39,7 @@ mod tests {
     use crate::etcd::Etcd;
     use crate::etcd::mock_etcd::{Answer, MockEtcd};
 
-    /// The kind under which the answer of an etcd at `url` is counted.
+    /// Sends a request to `url`, and returns the label that its failure is counted under.
     async fn counted(url: &str) -> String {
         let etcd = Etcd::default();
         let answer = etcd.listed_members(url).await;
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn failures_are_counted_by_what_etcd_says() {
+    async fn failures_are_counted_by_error_message() {
         for (words, kind) in [
             ("etcdserver: no leader", "no_leader"),
             (
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_etcd_that_is_silent_is_told_from_one_that_is_not_there() {
+    async fn a_timeout_is_distinguished_from_a_refused_connection() {
         let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = silent.local_addr().unwrap().port();
         assert_eq!(counted(&format!("http://127.0.0.1:{port}")).await, "timeout");

@@ -1,5 +1,5 @@
-//! The requests to etcd's auth store that the client library lacks: `AuthStatus`, `UserChangePassword` with a hash, a login
-//! that returns its token, and those with a token that does not come from a login.
+//! Auth RPCs that the client library lacks: `AuthStatus`, `UserChangePassword` with a hash, a login that returns its
+//! token, and requests with a token that did not come from a login.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -92,7 +92,7 @@ pub(super) struct AuthCalls {
     url: String,
     certificates: Certificates,
     channel: Mutex<Option<Channel>>,
-    /// The token that names the user, in place of the certificate.
+    /// A token that identifies the user instead of the client certificate.
     token: Option<String>,
 }
 

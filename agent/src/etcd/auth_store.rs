@@ -9,7 +9,8 @@ pub(crate) use super::auth_calls::AuthRevision;
 use super::auth_calls::{AuthCalls, TIMEOUT};
 use super::{Etcd, Failure};
 
-/// The length from which a password is taken to be random, as the generated ones are. A slow hash adds nothing to those.
+/// Passwords at least this long are assumed to be random, like the generated ones. A slow hash adds no security to
+/// them.
 const RANDOM_LENGTH: usize = 32;
 /// bcrypt's lowest cost. etcd's default of 10 takes 64 times as long, at every login.
 const LOWEST_COST: u32 = 4;
@@ -30,7 +31,7 @@ pub(crate) type Permission = (KeyRange, GrantedAccess);
 pub(crate) enum PasswordCheck {
     Accepted,
     Rejected,
-    /// The user was created without a password, and etcd never gives it one.
+    /// The user was created without a password, and etcd does not allow adding one.
     NoPassword,
 }
 
@@ -132,7 +133,7 @@ impl AuthStore {
             Step::AddUser(Some(password)) | Step::SetPassword(password) => self.fast_hash(password),
             _ => None,
         };
-        // `UserAdd` ignores a hash that it is given (etcd `etcdserver/v3_server.go`), so the hash follows separately.
+        // `UserAdd` ignores a supplied hash (etcd `etcdserver/v3_server.go`), so a second request sets it.
         let mut writes = 0;
         if hash.is_none() || matches!(step, Step::AddUser(_)) {
             let send = |client: Client| send(client, user, step);

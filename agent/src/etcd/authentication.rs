@@ -1,8 +1,8 @@
-//! etcd's own authentication: on with the users that are needed, or off.
+//! Enables and disables etcd's authentication, and creates the users that it requires.
 //!
-//! etcd takes the common name of a client's certificate for its user, unless the client logs in with a password. So agents
-//! go on as before, once theirs has the role root; clients with the certificate in the Secret NAME-client-tls are root
-//! itself. Each step can be made again: what is there already is no failure.
+//! etcd uses the common name of the client certificate as the user name, unless the client logs in with a password.
+//! Agents therefore keep working once their user has the root role. Clients with the certificate in the Secret
+//! NAME-client-tls are root. Every step is idempotent: "already exists" counts as success.
 
 use std::time::Duration;
 
@@ -12,24 +12,24 @@ use super::auth_calls::AuthCalls;
 use super::session::{WRONG_PASSWORD, WithToken};
 use super::{Etcd, Failure, LIST_TIMEOUT, failure};
 
-/// The user who may do everything, and the role that makes others as mighty.
+/// The name of both the superuser and the role that grants full access.
 const ROOT: &str = "root";
-/// Time for each request. It is a write of etcd's log, and a password takes it a tenth of a second.
+/// The timeout of each request. Each goes through Raft, and hashing a password takes 0.1 s.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// The first of all keys. Whether there is one does not matter.
+/// The lowest key. It need not exist.
 const ANY: &str = "\0";
-/// etcd's words about what was made before.
+/// etcd's error message for a user or role that exists.
 const EXISTS: &str = "already exists";
 
-/// The answer to somebody who logs in as root.
+/// The result of logging in as root.
 pub(crate) enum Login {
-    /// The password is right.
+    /// The password was accepted.
     Done(Box<Client>),
-    /// etcd asks nobody for a user.
+    /// Authentication is disabled.
     NotAsked,
-    /// The password is another one.
+    /// The password was rejected.
     OtherPassword,
-    /// Root has no password, and etcd never gives it one: only a certificate helps.
+    /// Root has no password, and etcd does not allow adding one. Root can authenticate only by certificate.
     NoPassword,
 }
 
@@ -45,10 +45,10 @@ pub(crate) enum Access {
 }
 
 impl Etcd {
-    /// Finds the agents' access with a request that only root may make while authentication is enabled.
+    /// Determines the agents' access, using a request that requires the root role while authentication is enabled.
     ///
     /// # Errors
-    /// No answer, or no quorum.
+    /// etcd does not respond, or has no quorum.
     pub(crate) async fn access(&self, url: &str) -> Result<Access, Failure> {
         let list = |mut client: Client| async move { client.user_list().await };
         match self.ask(url, TIMEOUT, list).await {
@@ -78,10 +78,10 @@ impl Etcd {
         }
     }
 
-    /// True if etcd does not let this agent in, by a read that costs it next to nothing.
+    /// Whether etcd denies this agent access. Uses a cheap serializable read.
     ///
     /// # Errors
-    /// No answer.
+    /// etcd does not respond.
     pub(crate) async fn locks_agents_out(&self, url: &str) -> Result<bool, Failure> {
         let options = GetOptions::new().with_serializable().with_keys_only().with_limit(1);
         let read = |mut client: Client| async move { client.get(ANY, Some(options)).await };
@@ -92,10 +92,10 @@ impl Etcd {
         }
     }
 
-    /// True if the agents' user may change the membership.
+    /// Whether the agents' user has the root role, which membership changes require.
     ///
     /// # Errors
-    /// No answer.
+    /// etcd does not respond.
     pub(crate) async fn lets_agents_in(&self, url: &str, user: &str) -> Result<bool, Failure> {
         let ask = |mut client: Client| async move { client.user_get(user).await };
         match self.ask(url, TIMEOUT, ask).await {
@@ -105,17 +105,17 @@ impl Etcd {
         }
     }
 
-    /// Has etcd ask clients for their users, of which there are root and the agents' one then.
+    /// Creates root and the agents' user, and then enables authentication.
     ///
     /// # Errors
-    /// See [`Failure`]. What was done stays, and harms nobody.
+    /// See [`Failure`]. Completed steps are not undone, and are harmless.
     pub(crate) async fn enable_authentication(&self, url: &str, user: &str, password: &str) -> Result<(), Failure> {
         let made = async {
             let mut client = within(url, self.client(url)).await?;
             step(url, client.role_add(ROOT)).await?;
             step(url, client.user_add(ROOT, password, None)).await?;
             step(url, client.user_grant_role(ROOT, ROOT)).await?;
-            // Before authentication is on: they would lock themselves out.
+            // This must come first, or the agents would lock themselves out.
             let_agents_in(url, client.clone(), user).await?;
             step(url, client.auth_enable()).await
         };
@@ -124,8 +124,8 @@ impl Etcd {
         made
     }
 
-    /// Gives root the password, and the agents their user, by a token of root. The password comes first: after an
-    /// interruption, it lets the agents do the rest.
+    /// Uses a root token to set root's password and create the agents' user. The password is set first, so that the
+    /// agents can finish with it after an interruption.
     ///
     /// # Errors
     /// etcd does not accept the token, or see [`Failure`].
@@ -138,7 +138,7 @@ impl Etcd {
         }
     }
 
-    /// Has etcd let in every client that has a certificate.
+    /// Disables authentication, so that every client with a valid certificate has full access.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -157,7 +157,7 @@ impl Etcd {
     }
 }
 
-/// Changes root's password, as the user of this client.
+/// Changes root's password, using the credentials of `client`.
 ///
 /// # Errors
 /// See [`Failure`].
@@ -165,7 +165,7 @@ pub(crate) async fn set_root_password(url: &str, mut client: Client, password: &
     step(url, client.user_change_password(ROOT, password)).await
 }
 
-/// Has etcd let in everybody, by the request of this client.
+/// Disables authentication, using the credentials of `client`.
 ///
 /// # Errors
 /// See [`Failure`].
@@ -173,7 +173,7 @@ pub(crate) async fn disable(url: &str, mut client: Client) -> Result<(), Failure
     step(url, client.auth_disable()).await
 }
 
-/// Makes the agents' user, by the requests of this client.
+/// Creates the agents' user with the root role, using the credentials of `client`.
 ///
 /// # Errors
 /// See [`Failure`].
@@ -183,7 +183,7 @@ pub(crate) async fn let_agents_in(url: &str, mut client: Client, user: &str) -> 
     step(url, client.user_grant_role(user, ROOT)).await
 }
 
-/// Makes one request. What was there before is no failure.
+/// Sends one request, and treats "already exists" as success.
 async fn step<T>(url: &str, request: impl Future<Output = Result<T, Error>>) -> Result<(), Failure> {
     let made = async {
         match request.await {
@@ -211,9 +211,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_agents_have_their_user_before_etcd_asks_for_it() {
+    async fn the_agents_user_is_created_before_authentication_is_enabled() {
         let etcd = MockEtcd::start(|path| match last_word(path) {
-            // Somebody has begun, or this is not the first time.
+            // An earlier attempt or an administrator has created them.
             "UserAdd" => Answer::Refusal("etcdserver: user name already exists"),
             "RoleAdd" => Answer::Refusal("etcdserver: role name already exists"),
             _ => Answer::From(ClusterId(1)),
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn etcds_words_to_somebody_who_logs_in_are_understood() {
+    async fn login_errors_are_classified() {
         let said = async |words: &'static str| {
             let etcd = MockEtcd::start(move |_| Answer::Refusal(words)).await;
             match Etcd::default().log_in(&etcd.url(), "secret").await {

@@ -1,8 +1,8 @@
-//! Changes of the membership: each is asked of one cluster, by its ID.
+//! Membership changes, each guarded by the expected cluster ID.
 //!
-//! An address may be another cluster's by now. So the endpoint is asked which cluster it is of right before the
-//! change, over the same connection, and the answer to the change has to come from that cluster, too. Whatever is not
-//! a success is settled by listing again: "member not found", for one, is also what another cluster says.
+//! An address may have been reused by another cluster. The endpoint's cluster ID is therefore checked right before the
+//! change, on the same connection, and again in the response. After any failure, the caller must list the members to
+//! learn the outcome. For example, "member not found" could also come from another cluster.
 
 use std::time::Duration;
 
@@ -14,22 +14,22 @@ use muster_membership::{ClusterId, MemberId};
 
 use super::{Etcd, Failure};
 
-/// Time that an endpoint gets to say which cluster it is of; etcd answers from memory.
+/// The timeout for checking an endpoint's cluster ID, which etcd serves from memory.
 const CONFIRM_TIMEOUT: Duration = Duration::from_millis(1_000);
-/// Time that a change of membership gets before its outcome is learnt by listing again.
+/// The timeout for a membership change. After it, the next member list shows the outcome.
 const CHANGE_TIMEOUT: Duration = Duration::from_millis(5_000);
 
-/// Time that a promotion gets. Of two that are asked for at the same moment, etcd's raft drops one without a word, and the
-/// second attempt need not wait for the end of the first.
+/// The timeout for a promotion. Raft silently drops one of two concurrent promotions, so a short timeout speeds up the
+/// retry.
 const PROMOTE_TIMEOUT: Duration = Duration::from_millis(1_000);
 
 impl Etcd {
-    /// Adds a learner to `cluster`, asked of the first of `urls`; returns its ID. An endpoint that counts a member as not
-    /// connected refuses, and the next one is asked: etcd may err in that for as long as it runs
-    /// (etcd-io/etcd#14523), and a learner, which has no vote, puts no quorum at risk.
+    /// Adds a learner to `cluster`, and returns its ID. If an endpoint refuses because it considers a member
+    /// disconnected, the next of `urls` is tried: etcd can be wrong about that until it restarts (etcd-io/etcd#14523),
+    /// and a learner has no vote, so it cannot endanger the quorum.
     ///
     /// # Errors
-    /// See [`Failure`]; the last one.
+    /// The [`Failure`] of the last endpoint that was tried.
     pub(crate) async fn add_learner(
         &self,
         urls: &[String],
@@ -80,7 +80,7 @@ impl Etcd {
             .map(drop)
     }
 
-    /// Has the members of `cluster` reach one of them at another URL.
+    /// Changes the peer URL of a member of `cluster`.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -97,7 +97,7 @@ impl Etcd {
         updated.map(drop)
     }
 
-    /// Moves the leadership of `cluster`; `url` must be the leader's.
+    /// Transfers leadership of `cluster`. `url` must be the leader's.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -105,13 +105,13 @@ impl Etcd {
         self.confirm(url, cluster).await?;
         let hand_on = |mut client: Client| async move { client.move_leader(to.0).await };
         let moved = self.ask(url, CHANGE_TIMEOUT, hand_on).await?;
-        // etcd leaves the header out here.
+        // etcd omits the header in this response.
         moved
             .header()
             .map_or(Ok(()), |header| check(url, cluster, Some(header)))
     }
 
-    /// Makes one change: the endpoint is asked for its cluster before, and the answer for its own after.
+    /// Sends one change, checking the cluster ID before the request and in the response.
     async fn change<T, F>(
         &self,
         url: &str,
@@ -128,7 +128,7 @@ impl Etcd {
         Ok(reply)
     }
 
-    /// Makes sure that the endpoint is of `cluster`.
+    /// Checks that the endpoint belongs to `cluster`.
     async fn confirm(&self, url: &str, cluster: ClusterId) -> Result<(), Failure> {
         let list = self
             .ask(
@@ -141,7 +141,7 @@ impl Etcd {
     }
 }
 
-/// Compares the cluster that answered with the one that was meant.
+/// Checks that a response came from the expected cluster.
 fn check(url: &str, meant: ClusterId, header: Option<&ResponseHeader>) -> Result<(), Failure> {
     match header.map(|header| ClusterId(header.cluster_id())) {
         Some(cluster) if cluster == meant => Ok(()),
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_change_is_not_asked_of_another_cluster() {
+    async fn a_change_is_not_sent_to_another_cluster() {
         let etcd = MockEtcd::start(|_| Answer::From(ANOTHER)).await;
         for outcome in changes(&etcd).await {
             assert!(matches!(outcome, Err(Failure::Unknown(_))), "{outcome:?}");
@@ -187,8 +187,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_change_that_another_cluster_answers_is_no_success() {
-        // The address changes hands in between.
+    async fn a_change_fails_if_another_cluster_responds() {
+        // Another cluster takes over the address between the check and the change.
         let etcd =
             MockEtcd::start(|path| Answer::From(if path.ends_with("/MemberList") { OURS } else { ANOTHER })).await;
         for outcome in changes(&etcd).await {
@@ -198,19 +198,19 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_change_that_the_own_cluster_answers_is_done() {
+    async fn a_change_succeeds_if_the_expected_cluster_responds() {
         let etcd = MockEtcd::start(|_| Answer::From(OURS)).await;
         assert_eq!(changes(&etcd).await, [Ok(()), Ok(()), Ok(()), Ok(()), Ok(())]);
     }
 
     #[tokio::test]
-    async fn a_learner_is_added_by_another_member_where_one_takes_a_third_for_disconnected() {
+    async fn adding_a_learner_tries_the_next_endpoint_after_unhealthy_cluster() {
         let errs = MockEtcd::refusing(OURS, "etcdserver: unhealthy cluster").await;
         let sees = MockEtcd::start(|_| Answer::From(OURS)).await;
         let add = async |urls: &[String]| Etcd::default().add_learner(urls, OURS, "http://c-3:2380").await;
         assert_eq!(add(&[errs.url(), sees.url()]).await, Ok(MEMBER));
         assert!(add(&[errs.url()]).await.is_err_and(|why| why.is_of_connections()));
-        // Any other refusal is everybody's.
+        // Every member would give any other refusal too, so the next one is not tried.
         let full = MockEtcd::refusing(OURS, "etcdserver: too many learner members in cluster").await;
         let asked = sees.asked().len();
         assert!(add(&[full.url(), sees.url()]).await.is_err());

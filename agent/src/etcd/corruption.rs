@@ -1,6 +1,6 @@
-//! Messages of etcd that say that its data is damaged.
+//! Recognizes the log messages in which etcd reports corrupt data.
 
-/// Parts of what etcd writes when it cannot open its data (etcd `server/storage`, `wal`, `snap`, bbolt).
+/// Substrings of what etcd logs when it cannot open its data (etcd `server/storage`, `wal`, `snap`, bbolt).
 const CORRUPTION: [&str; 12] = [
     "crc mismatch",
     "wal: file not found",
@@ -12,14 +12,14 @@ const CORRUPTION: [&str; 12] = [
     "failed to recover v3 backend from snapshot",
     "failed to read WAL",
     "wal: max entry size limit exceeded",
-    // A damaged record of the log is decoded before its checksum is looked at (etcd `wal/decoder.go`); at a start
-    // nothing else is decoded but what lies on the disk.
+    // etcd decodes a WAL record before it verifies the checksum (etcd `wal/decoder.go`). At startup it decodes only
+    // data from disk, so a protobuf error means corruption.
     "\"error\":\"proto: ",
-    // raft's own words when the leader knows that this log held entries that are gone.
+    // Raft's panic message when this member has lost entries that the leader knows it had.
     "Was the raft log corrupted, truncated, or lost?",
 ];
 
-/// True if a line of etcd's says that its data is damaged.
+/// Whether a line of etcd's log reports corrupt data.
 #[must_use]
 pub(crate) fn tells_of_corruption(line: &str) -> bool {
     CORRUPTION.iter().any(|text| line.contains(text))
@@ -29,9 +29,9 @@ pub(crate) fn tells_of_corruption(line: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// As etcd 3.5.21 wrote them.
+    /// The lines are from etcd 3.5.21.
     #[test]
-    fn etcds_words_for_damaged_data_are_known_and_others_are_not() {
+    fn only_corruption_messages_are_recognized() {
         for line in [
             r#"{"level":"fatal","caller":"etcdmain/etcd.go:204","msg":"discovery failed","error":"proto: integer overflow"}"#,
             r#"{"level":"fatal","caller":"etcdmain/etcd.go:204","msg":"discovery failed","error":"walpb: crc mismatch"}"#,

@@ -1,4 +1,4 @@
-//! The hash of what a member keeps.
+//! Reads the hash of a member's key-value store.
 
 use std::time::Duration;
 
@@ -8,8 +8,8 @@ use muster_api::protocol::status_report::DataHash;
 use super::{Etcd, Failure};
 
 impl Etcd {
-    /// Asks a member for the hash that it made when it forgot the revisions before `revision`. It has the last ten of its present
-    /// run (`HashStorage` in etcd's `mvcc/hash.go`); others it makes anew, and takes no writes meanwhile.
+    /// Fetches the hash that a member computed when it compacted at `revision`. etcd caches the last 10 since it
+    /// started (`HashStorage` in etcd's `mvcc/hash.go`). It computes any other hash on demand, which blocks writes.
     ///
     /// # Errors
     /// See [`Failure`].

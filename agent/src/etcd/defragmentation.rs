@@ -1,4 +1,4 @@
-//! The defragmentation of a member's database.
+//! Requests for defragmenting a member's database.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use etcd_client::{Client, GetOptions};
 
 use super::{Etcd, Failure};
 
-/// Time for a defragmentation: etcd copies all that it keeps, on a slow disk some ten megabytes a second.
+/// The timeout for a defragmentation. etcd copies all of its data, at about 10 MB/s on a slow disk.
 const DEFRAGMENTATION_TIMEOUT: Duration = Duration::from_secs(1_800);
 
 impl Etcd {
-    /// Has a member write its database anew, without the pages that hold nothing. It answers nobody until it is done, also if
-    /// whoever asked for it is gone by then.
+    /// Rewrites a member's database without its free pages. The member serves no requests until it has finished, even
+    /// if the caller disconnects.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -29,7 +29,7 @@ impl Etcd {
         self.ask(url, DEFRAGMENTATION_TIMEOUT, hash).await.map(drop)
     }
 
-    /// Reads from a member's own database, which one that is defragmented does not answer.
+    /// Checks that a member serves a serializable read, which it does not during a defragmentation.
     ///
     /// # Errors
     /// See [`Failure`].

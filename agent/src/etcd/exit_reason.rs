@@ -23,7 +23,7 @@ const OPTIONS: &str = "(see spec.etcdOptions)";
 
 /// Returns the cause, given the first line and the last lines on stderr. `None` if they do not show it.
 pub(crate) fn exit_reason(first: Option<&str>, last: &[String]) -> Option<String> {
-    // A flag that it cannot read: what is wrong, before its whole usage.
+    // For an invalid flag, etcd prints the error first and then its full usage text.
     if let Some(first) = first.filter(|line| is_of_flags(line)) {
         return Some(clause(&format!("{first} {OPTIONS}")));
     }
@@ -36,7 +36,7 @@ pub(crate) fn exit_reason(first: Option<&str>, last: &[String]) -> Option<String
             _ => clause(words),
         });
     }
-    // Without a log, as a program that is none: of a panic its first line, of anything else the last one.
+    // There is no structured log, so this may not be etcd. Use the first line of a panic, or else the last line.
     let panic = last
         .iter()
         .find(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "));
@@ -53,7 +53,7 @@ pub(crate) fn is_disk_full(stderr: &[String]) -> bool {
 }
 
 impl LogLine {
-    /// True if the line can be a cause. Warnings without an error are advice.
+    /// Whether the line can explain an exit. A warning without an error is only advice.
     fn tells(&self) -> bool {
         !self.error.is_empty() || (self.level != "warn" && !self.msg.is_empty())
     }
@@ -65,7 +65,7 @@ fn is_of_flags(line: &str) -> bool {
         || line.starts_with("invalid boolean ")
 }
 
-/// One line, without a full stop.
+/// Formats a message as one line without a trailing period.
 fn clause(words: &str) -> String {
     one_line(words).trim_end_matches('.').to_owned()
 }
@@ -83,7 +83,7 @@ mod tests {
         )
     }
 
-    /// As etcd 3.5.21 and 3.6.16 write them.
+    /// The output is from etcd 3.5.21 and 3.6.16.
     #[test]
     fn a_wrong_flag_is_the_first_line_and_not_the_usage() {
         let usage = [
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_value_is_told_from_a_warning_and_advice_is_not() {
+    fn a_warning_explains_an_exit_only_if_it_has_an_error() {
         let log = [
             r#"{"level":"warn","caller":"embed/config.go:689","msg":"Running http and grpc server on single port."}"#,
             r#"{"level":"info","caller":"etcdmain/etcd.go:73","msg":"Running: ","args":["etcd"]}"#,
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_is_no_etcd_is_told_by_its_last_line_and_a_panic_by_its_first() {
+    fn plain_output_yields_its_last_line_and_a_panic_its_first() {
         assert_eq!(
             words(&["starting", "exec format error.", ""]).unwrap(),
             "exec format error"

@@ -1,4 +1,4 @@
-//! A mock of an etcd server, for tests: it answers what a test says, over gRPC.
+//! A mock etcd gRPC server whose responses the test supplies.
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
@@ -11,7 +11,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use muster_membership::ClusterId;
 use tokio::net::TcpListener;
 
-/// An answer to a request.
+/// A response to a request.
 pub(crate) enum Answer {
     /// Success, from a member of this cluster (an ID below 128).
     From(ClusterId),
@@ -21,14 +21,14 @@ pub(crate) enum Answer {
     Refusal(&'static str),
 }
 
-/// A server, and the paths of the requests that it got.
+/// A running mock server that records the paths of its requests.
 pub(crate) struct MockEtcd {
     port: u16,
     asked: Arc<Mutex<Vec<String>>>,
 }
 
 impl MockEtcd {
-    /// Starts a member of `cluster` that refuses every change of membership with these words.
+    /// Starts a member of `cluster` that fails every request except `MemberList` with this error message.
     pub(crate) async fn refusing(cluster: ClusterId, words: &'static str) -> Self {
         Self::start(move |path| match path.ends_with("/MemberList") {
             true => Answer::From(cluster),
@@ -37,7 +37,7 @@ impl MockEtcd {
         .await
     }
 
-    /// Starts a server that answers by the request's path.
+    /// Starts a server that chooses each response by the request's path.
     pub(crate) async fn start(answer: impl Fn(&str) -> Answer + Copy + Send + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -78,13 +78,13 @@ fn response(answer: &Answer) -> Response<StreamBody<Frames>> {
     let head = Response::builder().header("content-type", "application/grpc");
     let (head, frames) = match answer {
         Answer::From(cluster) => {
-            // Field 1 is the header, with the cluster ID in its field 1; field 2 is a member with the ID 7 where there
-            // is a member, and a list of members elsewhere.
+            // Field 1 is the header, whose own field 1 is the cluster ID. Field 2 is a member with ID 7, which decodes
+            // as a single member or as a list, depending on the response type.
             let message = [0x0a, 2, 0x08, u8::try_from(cluster.0).unwrap(), 0x12, 2, 0x08, 7];
             (head, success(&message))
         }
         Answer::Message(message) => (head, success(message)),
-        // The code 9 is "failed precondition".
+        // Code 9 is `FAILED_PRECONDITION`.
         Answer::Refusal(text) => (head.header("grpc-status", "9").header("grpc-message", *text), vec![]),
     };
     head.body(StreamBody::new(futures::stream::iter(frames))).unwrap()

@@ -1,4 +1,4 @@
-//! Requests to etcd: one endpoint at a time, each with a deadline.
+//! The agent's etcd client. Each request goes to a single endpoint and has a deadline.
 
 mod answer_kinds;
 mod auth_calls;
@@ -43,18 +43,18 @@ use session::WithToken;
 pub(crate) use stored::{has_no_leader, stored_list};
 pub(crate) use version::EtcdVersion;
 
-/// Time that an endpoint gets for its own member list.
+/// The timeout for reading an endpoint's local member list.
 pub(crate) const LIST_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Time for a list of the alarms, which waits for the disks of a quorum.
+/// The timeout for alarm requests, which wait for a quorum to sync to disk.
 const ALARMS_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Time for the beginning or the end of a downgrade, which waits for the same.
+/// The timeout for enabling or cancelling a downgrade, which also goes through Raft.
 const DOWNGRADE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// etcd's words where members are not connected.
+/// etcd's error message when too few members are connected.
 const UNHEALTHY: &str = "unhealthy cluster";
-/// etcd's words to a client that is not let in for its user (`rpctypes`).
+/// etcd's error messages for failed authentication or authorization (`rpctypes`).
 const LOCKED_OUT: [&str; 5] = [
     "revision of auth store is old",
     "permission denied",
@@ -63,42 +63,42 @@ const LOCKED_OUT: [&str; 5] = [
     "invalid auth token",
 ];
 
-/// The cause for which a request did not surely succeed.
+/// Why a request is not known to have succeeded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Failure {
-    /// etcd said no; nothing changed.
+    /// etcd rejected the request, and nothing changed.
     #[error("{0}")]
     Refused(String),
-    /// No answer, or one that leaves open whether it happened.
+    /// There was no response, or an error that leaves the outcome unknown.
     #[error("{0}")]
     Unknown(String),
 }
 
 impl Failure {
-    /// True if etcd refused a change of membership because it counts a member as not connected, or not for long enough.
+    /// Whether etcd refused a membership change because it considers a member disconnected, or connected too recently.
     pub(crate) fn is_of_connections(&self) -> bool {
         matches!(self, Self::Refused(why) if why.contains(UNHEALTHY))
     }
 
-    /// True if etcd does not let the client in for its user.
+    /// Whether this is an authentication or authorization error.
     pub(crate) fn is_of_user(&self) -> bool {
         let (Self::Refused(why) | Self::Unknown(why)) = self;
         LOCKED_OUT.iter().any(|words| why.contains(words))
     }
 }
 
-/// Clients by endpoint URL. A client is never shared between endpoints: it would balance over them.
+/// One client per endpoint URL. A client with several endpoints would load-balance across them.
 #[derive(Clone, Default)]
 pub(crate) struct Etcd {
     clients: Arc<Mutex<BTreeMap<String, Client>>>,
     certificates: Certificates,
     /// `Some` if the pod has root's password.
     session: Option<Arc<Session>>,
-    /// The client URLs of members that run elsewhere, as the birth record named them last: no pod of the cluster.
+    /// The client URLs of external members, which are not pods of this cluster, as last read from the birth record.
     elsewhere: Arc<Mutex<Vec<String>>>,
     /// Requests by `result`: ok, or the kind of the failure.
     pub(crate) counts: RequestCounts,
-    /// Answers that came after the look that asked for them.
+    /// Counts responses that arrived after the poll that requested them.
     pub(crate) late_answers: Counter,
 }
 
@@ -108,7 +108,7 @@ impl std::fmt::Debug for Etcd {
     }
 }
 
-/// An etcd's Status.
+/// A member's Status response.
 #[derive(Debug, Clone)]
 pub(crate) struct StatusAnswer {
     pub(crate) status: EtcdStatus,
@@ -117,7 +117,7 @@ pub(crate) struct StatusAnswer {
 }
 
 impl Etcd {
-    /// Without a connection yet.
+    /// Creates a client that connects on first use.
     pub(crate) fn new(certificates: Certificates) -> Self {
         Self {
             certificates,
@@ -125,7 +125,7 @@ impl Etcd {
         }
     }
 
-    /// Logs in with the password in `file`, if any, whenever etcd rejects a request for its user.
+    /// Logs in with the password in `file`, if any, whenever a request fails with an auth error.
     pub(crate) fn with_password(self, file: Option<PathBuf>) -> Self {
         let session = file.map(|file| Arc::new(Session::new(file, self.certificates.clone())));
         Self { session, ..self }
@@ -148,7 +148,7 @@ impl Etcd {
         Ok(client)
     }
 
-    /// Makes a connection of its own.
+    /// Opens a new connection, bypassing the cache.
     async fn connect(&self, url: &str, options: ConnectOptions, token: WithToken) -> Result<Client, Failure> {
         let mut options = options.with_connect_timeout(Duration::from_secs(1));
         let unreadable =
@@ -168,19 +168,19 @@ impl Etcd {
         connected.map_err(|e| failure(&e))
     }
 
-    /// Notes the client URLs of members that run elsewhere.
+    /// Sets the client URLs of the external members.
     pub(crate) fn know_elsewhere(&self, urls: &[String]) {
         if let Ok(mut known) = self.elsewhere.lock() {
             urls.clone_into(&mut known);
         }
     }
 
-    /// These URLs.
+    /// The client URLs of the external members.
     pub(crate) fn elsewhere(&self) -> Vec<String> {
         self.elsewhere.lock().map(|urls| urls.clone()).unwrap_or_default()
     }
 
-    /// Forgets the connection to `url`: the next request there makes another.
+    /// Drops the connection to `url`, so that the next request reconnects.
     pub(crate) fn forget(&self, url: &str) {
         if let Ok(mut clients) = self.clients.lock() {
             clients.remove(url);
@@ -190,7 +190,7 @@ impl Etcd {
         }
     }
 
-    /// Forgets the connections to every endpoint that `keep` does not name.
+    /// Drops the connections to all endpoints for which `keep` returns false.
     pub(crate) fn retain(&self, keep: impl Fn(&str) -> bool) {
         if let Ok(mut clients) = self.clients.lock() {
             clients.retain(|url, _| keep(url));
@@ -200,7 +200,7 @@ impl Etcd {
         }
     }
 
-    /// Runs one request on a client of `url`. A connection without an answer is not used again.
+    /// Sends one request to `url`. A connection that gives no response is not reused.
     async fn ask<T, F>(
         &self,
         url: &str,
@@ -215,7 +215,7 @@ impl Etcd {
             if let Some(session) = &self.session {
                 session.check(url);
                 match request.clone()(client.clone()).await.map_err(|e| failure(&e)) {
-                    // etcd has not carried the request out, so it can be repeated.
+                    // etcd did not execute the request, so it is safe to retry.
                     Err(refusal) if refusal.is_of_user() => {}
                     result => return result.inspect(|_| session.trust(url)),
                 }
@@ -240,8 +240,8 @@ impl Etcd {
         result
     }
 
-    /// Gives up the connection if there was no answer, or if etcd let nobody in by it: another one has the certificates of its
-    /// day, and TLS if there is any by now.
+    /// Drops the connection after an unknown outcome or an auth error. The next connection loads the current
+    /// certificates, and uses TLS if that has been enabled since.
     fn keep_if_good<T>(&self, url: &str, result: &Result<T, Failure>) {
         if let Err(failure) = result
             && (matches!(failure, Failure::Unknown(_)) || failure.is_of_user())
@@ -302,29 +302,29 @@ impl Etcd {
         })
     }
 
-    /// Lists the alarms, which etcd does by way of its log.
+    /// Lists the alarms. etcd appends a Raft entry for this request.
     ///
     /// # Errors
-    /// No answer, no leader, or a learner.
+    /// etcd does not respond, has no leader, or is a learner.
     pub(crate) async fn alarms(&self, url: &str) -> Result<(), Failure> {
         let list = |mut client: Client| async move { client.alarm(AlarmAction::Get, AlarmType::None, None).await };
         self.ask(url, ALARMS_TIMEOUT, list).await.map(drop)
     }
 
-    /// Has the cluster make its data readable for an earlier minor version, or for the present one again.
+    /// Enables a downgrade to the minor version `to`, which makes the data readable by that version. `None` cancels it.
     ///
     /// # Errors
-    /// No answer, no leader, or a version that is not one minor version before the cluster's.
+    /// etcd does not respond or has no leader, or `to` is not exactly one minor version below the cluster version.
     pub(crate) async fn downgrade(&self, url: &str, to: Option<MinorVersion>) -> Result<(), Failure> {
         let options = to.map_or(DowngradeOptions::Cancel, |to| DowngradeOptions::Enable(to.to_string()));
         let ask = |client: Client| async move { client.maintenance_client().downgrade(options).await };
         self.ask(url, DOWNGRADE_TIMEOUT, ask).await.map(drop)
     }
 
-    /// The member list as this endpoint has it, which may be old.
+    /// Reads this endpoint's local member list, which may be stale.
     ///
     /// # Errors
-    /// No answer, or a learner, which does not serve this.
+    /// etcd does not respond, or is a learner, which does not serve this request.
     pub(crate) async fn list(&self, url: &str, names: &Names) -> Result<MemberList, Failure> {
         let list = self
             .ask(
@@ -350,12 +350,12 @@ impl Etcd {
         })
     }
 
-    /// A linearizable read and then the member list, on the same endpoint: the list is not older than
-    /// the moment of asking. (The client library's own list is never linearizable.) The read may take
-    /// `within`, the list [`LIST_TIMEOUT`].
+    /// Makes a linearizable read and then lists the members on the same endpoint, so the list is at least as new as
+    /// this call. The client library's `MemberList` is never linearizable. The timeouts are `within` for the read and
+    /// [`LIST_TIMEOUT`] for the list.
     ///
     /// # Errors
-    /// No quorum, no answer, or a learner.
+    /// etcd does not respond, has no quorum, or is a learner.
     pub(crate) async fn fenced_list(&self, url: &str, names: &Names, within: Duration) -> Result<MemberList, Failure> {
         let options = GetOptions::new().with_keys_only().with_limit(1);
         let fence = self
@@ -374,7 +374,7 @@ impl Etcd {
     }
 }
 
-/// An entry of a member list, with the seat that its peer URL names.
+/// Builds a member list entry, deriving the seat from the peer URL.
 fn member(id: u64, name: String, peer_urls: Vec<String>, learner: bool, names: &Names) -> (MemberId, Member) {
     let member = Member {
         seat: peer_urls.iter().find_map(|url| names.seat_of_peer_url(url)).map(Seat),
@@ -385,7 +385,7 @@ fn member(id: u64, name: String, peer_urls: Vec<String>, learner: bool, names: &
     (MemberId(id), member)
 }
 
-/// The meaning of an error for the request: only these texts are a sure no (etcd-io/etcd `rpctypes`).
+/// Classifies an error. Only the listed messages prove that the request had no effect (etcd-io/etcd `rpctypes`).
 fn failure(error: &etcd_client::Error) -> Failure {
     const SURE: [&str; 12] = [
         UNHEALTHY,

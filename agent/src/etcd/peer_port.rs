@@ -73,7 +73,7 @@ impl PeerPort {
         })
     }
 
-    /// Returns once raft has taken the message.
+    /// Returns once raft has accepted the message.
     ///
     /// # Errors
     /// etcd rejects it, or the connection breaks.

@@ -1,11 +1,10 @@
-//! Requests that outlive the look that sent them.
+//! Requests that outlive the poll that sent them.
 //!
-//! A look waits about a second for an answer. An etcd on a slow disk may need longer for each and every
-//! one: its Status waits for the backend's sync, a linearizable read for those of a quorum. So a request
-//! that a look did not wait for goes on, and its answer counts at the next look, as of the moment at which
-//! the request was sent. The next look sends another besides: an answer on its way does not hide a
-//! connection that is dead, and from the third look on each has an answer, as long as answers take less than
-//! three seconds or so.
+//! A poll waits about 1 s for a response. On a slow disk, every request can take longer: Status waits for the backend
+//! to sync, and a linearizable read waits for a quorum to sync. A request therefore stays in flight after its poll, and
+//! the next poll uses the response, timestamped with the time of sending. Each poll also sends a new request, so that
+//! an in-flight one cannot mask a dead connection. From the third poll on, every poll has a response, provided that the
+//! latency is below about 3 s.
 
 use std::collections::BTreeMap;
 use std::future::pending;
@@ -20,12 +19,12 @@ use tokio::time::{timeout, timeout_at};
 
 use super::Failure;
 
-/// Age of a request whose answer moves nothing any more.
+/// The age at which a request is abandoned, because its response would be too stale for any decision.
 pub(super) const OLDEST: Duration = timing::FRESHNESS;
-/// Age of a request whose answer is given out: until a decision, the look's other parts take their time.
+/// The maximum age of a request whose response is returned. The margin covers the rest of the poll, up to the decision.
 const USABLE: Duration = timing::FRESHNESS.saturating_sub(Duration::from_millis(800));
-/// Time that the answer to this look's request gets while an earlier one is at hand. A slow endpoint does not
-/// become quick in it, and the answer at hand does not become old.
+/// How long to wait for the current request once an earlier response is available. A slow endpoint is unlikely to speed
+/// up, and the available response must not go stale.
 const SOON: Duration = Duration::from_millis(500);
 
 /// Requests of one kind, by the URL that they were sent to.
@@ -34,11 +33,11 @@ pub(super) struct Pending<T> {
     queues: Mutex<BTreeMap<String, Arc<AsyncMutex<Queue<T>>>>>,
 }
 
-/// Requests on their way to one endpoint.
+/// The in-flight requests to one endpoint.
 #[derive(Debug)]
 struct Queue<T> {
     sent: JoinSet<(Instant, Result<T, Failure>)>,
-    /// The moment at which the request was sent whose answer was given out last.
+    /// The send time of the request whose response was last returned.
     last: Option<Instant>,
 }
 
@@ -51,11 +50,11 @@ impl<T> Default for Pending<T> {
 }
 
 impl<T: Send + 'static> Pending<T> {
-    /// Sends `request` to `url` and waits `within` for its answer; if that does not come, the newest of the
-    /// answers to earlier requests is given instead. With it comes the moment at which its request was sent.
+    /// Sends `request` to `url` and waits up to `within` for the response. On timeout, falls back to the newest
+    /// response to an earlier request. Also returns when the corresponding request was sent.
     ///
     /// # Errors
-    /// The request failed, or there is no answer yet.
+    /// The request failed, or there is no response yet.
     pub(super) async fn ask(
         &self,
         url: &str,
@@ -65,10 +64,10 @@ impl<T: Send + 'static> Pending<T> {
         self.ask_until(url, within, pending(), request).await
     }
 
-    /// The same as [`Self::ask`], but waits no longer than for `enough`.
+    /// Like [`Self::ask`], but stops waiting as soon as `enough` completes.
     ///
     /// # Errors
-    /// As there.
+    /// See [`Self::ask`].
     pub(super) async fn ask_until(
         &self,
         url: &str,
@@ -76,7 +75,7 @@ impl<T: Send + 'static> Pending<T> {
         enough: impl Future<Output = ()>,
         request: impl Future<Output = Result<T, Failure>> + Send + 'static,
     ) -> Result<(Instant, T), Failure> {
-        // A task keeps its memory until its answer is taken, which may be never.
+        // Boxed, because a task's own allocation lives until its result is collected, which may never happen.
         let request = Box::pin(request);
         let (queue, now) = (self.queue(url), tokio::time::Instant::now());
         let mut queue = queue.lock().await;
@@ -106,7 +105,7 @@ impl<T: Send + 'static> Pending<T> {
                     }
                     until = until.min(tokio::time::Instant::now() + SOON);
                 }
-                // Older than the answer at hand, failed since, or stopped.
+                // An earlier request that is superseded, stale, failed or cancelled.
                 _ => {}
             }
         }
@@ -127,7 +126,7 @@ impl<T: Send + 'static> Pending<T> {
         }
     }
 
-    /// Forgets the requests to every endpoint that `keep` does not name: their answers do not count.
+    /// Cancels the requests to all endpoints for which `keep` returns false, and discards their responses.
     pub(super) fn retain(&self, keep: impl Fn(&str) -> bool) {
         if let Ok(mut queues) = self.queues.lock() {
             queues.retain(|url, _| keep(url));
@@ -155,7 +154,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn each_look_has_an_answer_however_slow_they_are() {
+    async fn polls_get_responses_from_a_slow_endpoint() {
         for takes in [1_100, 1_900, 2_500, 3_000] {
             let pending = Pending::default();
             assert!(pending.ask("a", WITHIN, answers(takes, 0)).await.is_err());
@@ -174,7 +173,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_is_quick_again_makes_the_older_answers_old() {
+    async fn a_newer_response_supersedes_older_ones() {
         let pending = Pending::default();
         assert!(pending.ask("a", WITHIN, answers(2_500, 1)).await.is_err());
         assert_eq!(pending.ask("a", WITHIN, answers(10, 2)).await.unwrap().1, 2);
@@ -183,7 +182,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_answer_of_long_ago_counts_no_more() {
+    async fn a_stale_response_is_discarded() {
         let pending = Pending::default();
         assert!(pending.ask("a", WITHIN, answers(1_500, 1)).await.is_err());
         tokio::time::sleep(OLDEST).await;
@@ -199,7 +198,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_fails_now_is_not_made_up_for_by_an_earlier_answer() {
+    async fn an_earlier_response_does_not_mask_a_failure() {
         let pending = Pending::default();
         assert!(pending.ask("a", WITHIN, answers(1_200, 1)).await.is_err());
         tokio::time::sleep(Duration::from_millis(300)).await;
@@ -209,7 +208,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_is_forgotten_is_not_answered() {
+    async fn a_cancelled_request_yields_no_response() {
         let pending = Pending::default();
         assert!(pending.ask("a", WITHIN, answers(1_500, 1)).await.is_err());
         pending.retain(|url| url != "a");
@@ -217,7 +216,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_answer_that_was_not_waited_for_counts_at_the_next_look() {
+    async fn a_late_response_is_used_in_the_next_poll() {
         let requests = Pending::default();
         let sleep = |millis| tokio::time::sleep(Duration::from_millis(millis));
         for (look, expected) in [(1, None), (2, Some(1)), (3, Some(2))] {

@@ -119,14 +119,14 @@ impl Etcd {
         Ok(answer.members().iter().map(listed).collect())
     }
 
-    /// Disarms the `CORRUPT` alarms of members that the cluster does not have, and returns their IDs. An alarm with the ID 0
-    /// stays: it says that etcd cannot tell which member is corrupt.
+    /// Disarms the `CORRUPT` alarms of former members, and returns their IDs. An alarm with the ID 0 stays: it says
+    /// that etcd cannot tell which member is corrupt.
     ///
     /// # Errors
     /// See [`Failure`].
     pub(crate) async fn disarm_former_members(&self, url: &str) -> Result<Vec<MemberId>, Failure> {
         let disarm = |mut client: Client| async move {
-            // The alarms first: their list goes through the log, so the member list is at least as new.
+            // Read the alarms first. That request goes through Raft, so the member list is at least as new.
             let raised = client.alarm(AlarmAction::Get, AlarmType::Corrupt, None).await?;
             let list = client.member_list().await?;
             let mut disarmed = Vec::new();
@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_quota_is_what_etcd_says_or_its_options_or_the_usual_one() {
+    fn the_quota_comes_from_status_then_options_then_the_default() {
         let quota = |quota, option: &str| {
             let usage = DatabaseUsage {
                 quota,
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn room_is_scarce_until_there_is_clearly_more() {
+    fn nearly_full_has_hysteresis() {
         let usage = |size| DatabaseUsage {
             size,
             quota: Some(1_000),

@@ -6,7 +6,7 @@ use etcd_client::{Client, GetOptions, Txn, TxnOp};
 
 use super::{Etcd, Failure};
 
-/// Time for a probe.
+/// The timeout for a probe.
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The messages with which etcd and gRPC reject a request above a limit.
 const OVER_LIMIT: [&str; 3] = ["too many operations", "larger than max", "request is too large"];
@@ -17,7 +17,7 @@ const MOST_BYTES: u64 = 16 << 20;
 const MOST_OPERATIONS: u64 = 50_000;
 
 impl Etcd {
-    /// True if the member accepts a transaction with more than `operations`.
+    /// Whether the member accepts a transaction with more than `operations` operations.
     pub(crate) async fn accepts_more_operations(&self, url: &str, operations: u64) -> Result<bool, Failure> {
         if operations > MOST_OPERATIONS {
             return Ok(false);
@@ -27,7 +27,7 @@ impl Etcd {
         accepted(self.ask(url, TIMEOUT, probe).await)
     }
 
-    /// True if the member accepts a request of more than `bytes`.
+    /// Whether the member accepts a request larger than `bytes`.
     pub(crate) async fn accepts_more_bytes(&self, url: &str, bytes: u64) -> Result<bool, Failure> {
         if bytes > MOST_BYTES {
             return Ok(false);
@@ -38,7 +38,7 @@ impl Etcd {
     }
 }
 
-/// A read that the member answers by itself, without values.
+/// Options for a serializable read that returns no values.
 fn nothing() -> GetOptions {
     GetOptions::new().with_serializable().with_count_only()
 }

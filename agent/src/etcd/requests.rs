@@ -1,4 +1,4 @@
-//! The reads that looks make of etcd, with answers that may come late.
+//! The etcd reads of each poll, whose responses may arrive in a later poll.
 
 use std::time::{Duration, Instant};
 
@@ -8,10 +8,10 @@ use muster_membership::MemberList;
 use super::pending::{OLDEST, Pending};
 use super::{Etcd, Failure, LIST_TIMEOUT, StatusAnswer};
 
-/// Time for a read: it ends by itself, and is counted, before it is too old to be waited for.
+/// The timeout for a read. It is just below [`OLDEST`], so that the read fails and is counted before it is abandoned.
 const TIMEOUT: Duration = OLDEST.saturating_sub(Duration::from_millis(100));
 
-/// The reads on their way, and the connections that they take.
+/// The in-flight reads, and the client that sends them.
 #[derive(Debug, Default)]
 pub(crate) struct PendingRequests {
     etcd: Etcd,
@@ -20,7 +20,7 @@ pub(crate) struct PendingRequests {
 }
 
 impl PendingRequests {
-    /// Requests over the connections of `etcd`.
+    /// Creates an empty set of reads that shares the connections of `etcd`.
     pub(crate) fn over(etcd: &Etcd) -> Self {
         Self {
             etcd: etcd.clone(),
@@ -28,11 +28,11 @@ impl PendingRequests {
         }
     }
 
-    /// Status, and the moment at which it was asked for. It is not waited for once `enough` has come: an etcd that starts takes
-    /// connections long before it answers.
+    /// Returns a Status and the time of its request. Stops waiting once `enough` completes, because a starting etcd
+    /// accepts connections long before it responds.
     ///
     /// # Errors
-    /// No answer, not to an earlier request either.
+    /// The request failed, or neither it nor an earlier one has a response.
     pub(crate) async fn status(
         &self,
         url: &str,
@@ -50,10 +50,10 @@ impl PendingRequests {
         )
     }
 
-    /// A fenced member list, and the moment at which it was asked for.
+    /// Returns a fenced member list and the time of its request.
     ///
     /// # Errors
-    /// No quorum, a learner, or no answer, not to an earlier request either.
+    /// etcd has no quorum or is a learner, or neither this request nor an earlier one has a response.
     pub(crate) async fn fenced_list(
         &self,
         url: &str,
@@ -69,8 +69,8 @@ impl PendingRequests {
         self.settled(url, began, within, self.lists.ask(url, within, request).await)
     }
 
-    /// Gives up the connection to an endpoint that has not answered `within` its time, which may be dead: the next request makes another. Counts
-    /// an answer that is to a request from before `began`.
+    /// Drops the connection after a timeout, because it may be dead. Counts a response as late if its request was sent
+    /// before `began`.
     fn settled<T>(
         &self,
         url: &str,
@@ -88,22 +88,22 @@ impl PendingRequests {
         answer
     }
 
-    /// Forgets the lists that are on their way.
+    /// Cancels all in-flight member list requests.
     pub(crate) fn forget_lists(&self) {
         self.lists.retain(|_| false);
     }
 
-    /// Forgets the statuses that are on their way from `url`.
+    /// Cancels the in-flight Status requests to `url`.
     pub(crate) fn forget_status(&self, url: &str) {
         self.statuses.retain(|other| other != url);
     }
 
-    /// Forgets the statuses that are on their way from anywhere.
+    /// Cancels all in-flight Status requests.
     pub(crate) fn forget_statuses(&self) {
         self.statuses.retain(|_| false);
     }
 
-    /// Forgets the connections and requests of endpoints that `keep` does not name.
+    /// Drops the connections and requests of all endpoints for which `keep` returns false.
     pub(crate) fn retain(&self, keep: impl Fn(&str) -> bool) {
         self.etcd.retain(&keep);
         self.statuses.retain(&keep);

@@ -3,9 +3,10 @@
 //! A login needs a quorum and costs etcd a bcrypt hash, so tokens outlive connections. etcd's default tokens have three
 //! traps (`auth/simple_token.go`), which is why each endpoint has its own:
 //!
-//! - A member forgets them when it restarts, and does not get them with a snapshot.
+//! - A member loses them when it restarts, and does not get them with a snapshot.
 //! - A learner requires one even for its status, but refuses logins. It accepts a token that a voter issues after it has joined.
-//! - A member holds a request until it has applied the token's Raft index. With a token from before a recovery, that may be never.
+//! - A member holds a request until it has applied the token's Raft index. With a token from before a recovery, it may
+//!   never do so.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -28,9 +29,9 @@ use super::auth_calls::AuthCalls;
 use crate::pod::certificates::Certificates;
 use crate::pod::root_password::{PREVIOUS, read_password};
 
-/// The pause after a login, if another one is unlikely to help.
+/// The backoff after a login, if another one is unlikely to help.
 const PAUSE: Duration = Duration::from_secs(5);
-/// The number of silences that make a token suspect. A login after each would further slow a member that is only busy.
+/// The number of unanswered requests that make a token suspect. Logging in after each would further slow a busy member.
 const SUSPECT: u32 = 3;
 /// etcd's response to a wrong password.
 pub(super) const WRONG_PASSWORD: &str = "invalid user ID or password";
@@ -50,7 +51,7 @@ pub(super) struct Token {
     value: Mutex<Option<HeaderValue>>,
     /// The number of timeouts and broken connections since the last success.
     silences: AtomicU32,
-    /// The last login that etcd has judged. The lock is held during a login.
+    /// The last login that etcd accepted or rejected. The lock is held during a login.
     last: tokio::sync::Mutex<Option<Attempt>>,
 }
 
@@ -101,12 +102,12 @@ impl Session {
         lock(&self.tokens).retain(|url, _| keep(url));
     }
 
-    /// Notes that a request to `url` got no response, which its token may have caused.
+    /// Records that a request to `url` got no response, which its token may have caused.
     pub(super) fn suspect(&self, url: &str) {
         self.token(url).silences.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Notes that a request to `url` has succeeded.
+    /// Records that a request to `url` has succeeded.
     pub(super) fn trust(&self, url: &str) {
         self.token(url).silences.store(0, Ordering::Relaxed);
     }
@@ -120,7 +121,7 @@ impl Session {
         }
     }
 
-    /// Replaces the token with which `url` has rejected a request that was `sent` then.
+    /// Replaces the token after `url` has rejected a request that was sent at `sent`.
     pub(super) async fn renew(self: &Arc<Self>, url: &str, sent: Instant) {
         _ = self.spawn_login(url, sent, true).await;
     }

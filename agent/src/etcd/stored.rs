@@ -1,8 +1,8 @@
-//! The member list that an etcd has on its own disk, asked on its peer port.
+//! Reads a member's stored member list through its peer port.
 //!
-//! Clients are served only once a member has made itself known through a leader; peers, who ask this of
-//! a cluster that they join, are served before (etcd `embed/etcd.go`, `etcdhttp/peer.go`). After a start
-//! without a quorum it is the only list there is.
+//! etcd serves clients only after it has published its attributes through a leader. It serves peers earlier, because
+//! joining members request this list (etcd `embed/etcd.go`, `etcdhttp/peer.go`). After a start without a quorum, no
+//! other list is available.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::net::http_get::http_get;
 use crate::net::secure_get::secure_get;
 use crate::pod::certificates::Certificates;
 
-/// An entry as etcd writes it; what is empty is left out.
+/// A member in etcd's JSON response, which omits empty fields.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Entry {
@@ -30,10 +30,10 @@ struct Entry {
     name: String,
 }
 
-/// Reads the list of the etcd whose peers reach it at `host` (with the usual port).
+/// Reads the member list from `host`, which includes the standard peer port.
 ///
 /// # Errors
-/// No answer, or not a list.
+/// etcd does not respond, or the response is not a member list.
 pub(crate) async fn stored_list(
     certificates: &Certificates,
     host: &str,
@@ -41,7 +41,7 @@ pub(crate) async fn stored_list(
     within: Duration,
 ) -> anyhow::Result<MemberList> {
     let answer = match certificates.transport() {
-        // At this port.
+        // With both transports, the standard peer port serves plain text.
         Transport::Plain | Transport::Both => http_get(host, "/members", within).await?,
         Transport::Tls => secure_get(certificates, host, "/members", within).await?,
     };
@@ -57,11 +57,11 @@ pub(crate) async fn stored_list(
     })
 }
 
-/// True if the etcd with this metrics address (with its port) runs and knows no leader. It says so from
-/// early on, while it serves no clients (etcd `etcdhttp/health.go`); one that replays its log says nothing.
+/// Whether the etcd at this metrics address (with port) is running and has no leader. etcd reports this before it
+/// serves clients (etcd `etcdhttp/health.go`), but not while it replays its WAL.
 ///
 /// # Errors
-/// No answer.
+/// etcd does not respond.
 pub(crate) async fn has_no_leader(host: &str, within: Duration) -> anyhow::Result<bool> {
     let answer = http_get(host, "/health", within).await?;
     Ok(String::from_utf8_lossy(answer.body()).contains("RAFT NO LEADER"))
@@ -84,7 +84,7 @@ mod tests {
 
     use super::*;
 
-    /// As etcd 3.5.21 answers, shortened.
+    /// A shortened response from etcd 3.5.21.
     const ANSWER: &str = r#"[
         {"id":7254306912345678901,"peerURLs":["http://c-0.c-peer.n.svc.cluster.local:2380"],"name":"c-0",
          "clientURLs":["http://c-0.c-peer.n.svc.cluster.local:2379"]},

@@ -1,8 +1,8 @@
-//! The time of day, for people: nothing is decided by it.
+//! Wall-clock time, for display only. No decision depends on it.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// The time of day in UTC, as RFC 3339 writes it.
+/// The current UTC time in RFC 3339 format.
 pub(crate) fn wall_clock() -> String {
     let seconds = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |d| d.as_secs());
     k8s_openapi::jiff::Timestamp::from_second(i64::try_from(seconds).unwrap_or(0))

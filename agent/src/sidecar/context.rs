@@ -1,4 +1,4 @@
-//! What every part of the sidecar shares and none changes: the configuration, the clients and the monotonic clock.
+//! The immutable state that the whole sidecar shares: the configuration, the clients and the monotonic clock.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

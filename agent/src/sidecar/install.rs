@@ -1,19 +1,20 @@
-//! A copy of the launcher where etcd's container can run it.
+//! Copies the launcher to where etcd's container can run it.
 
 use std::fs;
 use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-/// Path of the copy. Pod templates name it, also those of format version 1, in which this program was the launcher.
+/// The path of the copy. Pod templates refer to it, including those of format version 1, in which this program was the
+/// launcher.
 pub(crate) const TARGET: &str = "/run/muster/muster-agent";
-/// The launcher's file, in the folder of this program.
+/// The launcher's file name, in the same directory as this program.
 const LAUNCHER: &str = "muster-launcher";
 
 /// Copies the launcher to `target`.
 ///
-/// By renaming: an older one there may be running, and is then busy for writing, and
-/// half a file is never seen.
+/// The copy is renamed into place, because a running launcher cannot be overwritten, and a partial file must never be
+/// visible.
 pub(crate) fn install(target: &Path) -> anyhow::Result<()> {
     let source = std::env::current_exe()?.with_file_name(LAUNCHER);
     copy(&source, target).map_err(|error| {
@@ -44,7 +45,7 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_copy_is_put_there_and_nothing_else() {
+    fn the_copy_is_complete_and_leaves_no_temporary_file() {
         let dir = tempfile::tempdir().unwrap();
         let target = dir.path().join("muster-agent");
         copy(Path::new("/bin/sh"), &target).unwrap();
@@ -54,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn a_launcher_that_is_missing_is_named() {
+    fn the_error_names_a_missing_launcher() {
         let dir = tempfile::tempdir().unwrap();
         let error = install(&dir.path().join("muster-agent")).unwrap_err().to_string();
         assert!(error.contains(LAUNCHER), "{error}");
@@ -62,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_is_running_is_replaced() {
+    fn a_running_launcher_is_replaced() {
         let dir = tempfile::tempdir().unwrap();
         let target = dir.path().join("muster-agent");
         copy(Path::new("/bin/sleep"), &target).unwrap();

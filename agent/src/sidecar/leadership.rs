@@ -15,10 +15,10 @@ use crate::etcd::{Failure, PeerPort};
 const STAGE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The interval at which a member's `Status` is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(3);
-/// The least time that the old leader's last entries get to reach its successor, because no API shows the length of a log. A
-/// successor that won without them would let those writes time out.
+/// The minimum wait for the old leader's last entries to reach its successor, because no API shows the length of a Raft
+/// log. A successor that won without them would let those writes time out.
 const DELIVERY_TIME: Duration = Duration::from_millis(20);
-/// The most time that they get.
+/// The maximum wait for those entries.
 const LONGEST_DELIVERY: Duration = Duration::from_millis(400);
 
 /// A planned transfer. The URLs are client URLs.
@@ -34,7 +34,7 @@ pub(super) struct Transfer<'a> {
 struct SteppedDown {
     message: RaftMessage,
     successor: PeerPort,
-    /// How long the leader took to react, which is mostly the fsync that it was in.
+    /// How long the leader took to react, which is mostly the fsync in progress.
     delay: Duration,
 }
 

@@ -1,4 +1,4 @@
-//! The metrics of a pod, for what nothing else tells.
+//! Reads a pod's Prometheus metrics, for facts that no other API provides.
 
 use std::time::Duration;
 
@@ -7,19 +7,19 @@ use muster_http::StatusCode;
 
 use crate::net::http_get::http_get;
 
-/// The revision up to which etcd has forgotten its history: -1 before the first time.
+/// The revision of the last compaction; -1 before the first.
 const FORGOTTEN: &str = "etcd_debugging_mvcc_compact_revision";
 /// The numbers of compactions that etcd has begun and finished since it started.
 const BEGUN: &str = "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count";
 const FINISHED: &str = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count";
 
-/// The metrics of one program.
+/// The scraped metrics of one process.
 pub(crate) struct MetricsPage(String);
 
-/// The last time that etcd forgot old revisions.
+/// The state of etcd's last compaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct LastCompaction {
-    /// The revision up to which it did; none if it never has.
+    /// The compacted revision; `None` if etcd has never compacted.
     pub(crate) revision: Option<i64>,
     /// Whether etcd is still deleting revisions.
     pub(crate) running: bool,
@@ -28,10 +28,10 @@ pub(crate) struct LastCompaction {
 }
 
 impl MetricsPage {
-    /// The metrics at a port of the pod with this client URL.
+    /// Scrapes `port` on the host of this client URL.
     ///
     /// # Errors
-    /// Nothing answers there.
+    /// The request fails.
     pub(crate) async fn read(url: &str, port: u16, within: Duration) -> Result<Self> {
         let host = url.split_once("://").and_then(|(_, rest)| rest.rsplit_once(':'));
         let (host, _) = host.with_context(|| format!("{url} has no port"))?;
@@ -41,7 +41,7 @@ impl MetricsPage {
         Ok(Self(String::from_utf8_lossy(answer.body()).into_owned()))
     }
 
-    /// The sum of a metric's samples that have this label; none if there is no such sample.
+    /// The sum of a metric's samples that have this label; `None` if there are none.
     pub(crate) fn sum(&self, name: &str, label: &str) -> Option<f64> {
         let samples = self.0.lines().filter_map(|line| {
             let (labels, value) = line.strip_prefix(name)?.rsplit_once(' ')?;
@@ -52,7 +52,7 @@ impl MetricsPage {
         samples.reduce(|sum, value| sum + value)
     }
 
-    /// The last time that this etcd forgot old revisions.
+    /// The state of this etcd's last compaction.
     pub(crate) fn last_compaction(&self) -> LastCompaction {
         let revision = self.sum(FORGOTTEN, "").filter(|value| *value > 0.0);
         LastCompaction {
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_snapshot_is_on_its_way_until_its_stream_has_ended_somehow() {
+    fn a_snapshot_is_in_flight_until_its_stream_closes_with_any_code() {
         let sends = |ended: u32| {
             let text = format!(
                 "# TYPE grpc_server_started_total counter\n\
@@ -115,9 +115,9 @@ mod tests {
         assert_eq!((sends(1), sends(2), MetricsPage::from("").snapshots()), (1, 0, 0));
     }
 
-    /// As etcd 3.5.21 and 3.7.3 write them.
+    /// The metrics are from etcd 3.5.21 and 3.7.3.
     #[test]
-    fn a_compaction_is_known_from_its_end_on() {
+    fn a_running_compaction_is_distinguished_from_a_finished_one() {
         let page = |revision: &str, begun: u32, finished: u32| {
             let text =
                 format!("# TYPE {FORGOTTEN} gauge\n{FORGOTTEN} {revision}\n{BEGUN} {begun}\n{FINISHED} {finished}\n");

@@ -1,12 +1,11 @@
-//! A tiny parent that keeps the agent running.
+//! A minimal supervisor that keeps the agent running.
 //!
-//! Kubernetes counts a native sidecar that restarts against its pod's readiness, and etcd
-//! must never be made unready because the agent crashed. So `muster-agent serve` is this
-//! parent, process 1 of the agent's container, and the agent is its child: a crash is a
-//! short gap that Kubernetes does not see. What the kubelet does see is an agent that
-//! hangs, or does not come back: its liveness probe goes to the agent itself.
+//! A restarting native sidecar makes its pod unready, and an agent crash must never make etcd unready. So `muster-agent
+//! serve` runs this supervisor as PID 1 of the container, with the agent as its child. A crash is then a short gap that
+//! Kubernetes does not see. The kubelet still detects an agent that hangs or fails to restart, because the liveness
+//! probe goes to the agent itself.
 //!
-//! The parent has no runtime and no threads; it sleeps until a signal comes.
+//! The supervisor has no async runtime and no threads. It sleeps until a signal arrives.
 
 use std::ffi::OsString;
 use std::io::ErrorKind::{Interrupted, TimedOut, WouldBlock};
@@ -25,15 +24,15 @@ use signal_hook::{flag, low_level::pipe};
 use crate::net::backoff::Backoff;
 use crate::process::child::{self, Ended};
 
-/// First and longest pause before the worker is started again.
+/// The initial and maximum backoff before the worker is restarted.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
-/// Life of a worker after which the pauses begin anew.
+/// The worker uptime after which the backoff is reset.
 const LONG_LIFE: Duration = Duration::from_secs(60);
 
-/// Runs this executable with `args`, again whenever it ends, until SIGTERM or SIGINT.
+/// Runs this executable with `args`, and restarts it whenever it exits, until SIGTERM or SIGINT.
 ///
-/// Returns when the worker has ended after such a signal.
+/// Returns once the worker has exited after such a signal.
 pub(crate) fn supervise(args: &[OsString]) -> io::Result<()> {
     let signals = Signals::catch()?;
     let mut backoff = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
@@ -79,7 +78,7 @@ fn spawn(args: &[OsString]) -> io::Result<Pid> {
     Ok(Pid::from_child(&child))
 }
 
-/// Waits for the worker to end, and passes the request to end on to it.
+/// Waits for the worker to exit, and forwards a shutdown request to it as SIGTERM.
 fn attend(worker: Pid, signals: &Signals) -> io::Result<Ended> {
     let mut told = false;
     loop {
@@ -94,7 +93,7 @@ fn attend(worker: Pid, signals: &Signals) -> io::Result<Ended> {
     }
 }
 
-/// The signals that have come; each one writes a byte, so that waiting for one misses none.
+/// The received signals. Each writes a byte to a self-pipe, so that a wait cannot miss one.
 struct Signals {
     bytes: UnixStream,
     end: Arc<AtomicBool>,
@@ -105,7 +104,7 @@ impl Signals {
         let (bytes, to) = UnixStream::pair()?;
         let end = Arc::new(AtomicBool::new(false));
         for signal in [SIGTERM, SIGINT] {
-            // Before the byte: a reader of the byte sees the flag.
+            // Registered before the pipe, so that the flag is set by the time the byte is read.
             flag::register(signal, end.clone())?;
         }
         for signal in [SIGTERM, SIGINT, SIGCHLD] {
@@ -114,15 +113,15 @@ impl Signals {
         Ok(Self { bytes, end })
     }
 
-    /// True if the end is wanted.
+    /// Whether shutdown was requested.
     fn end(&self) -> bool {
         self.end.load(Ordering::SeqCst)
     }
 
-    /// Waits for a signal, for a time if one is given.
+    /// Waits for a signal, with an optional timeout.
     fn wait(&self, time: Option<Duration>) -> io::Result<()> {
         self.bytes.set_read_timeout(time)?;
-        // The number of signals does not matter: everything is looked at after each wait.
+        // The number of signals does not matter, because the caller rechecks everything after each wait.
         match (&self.bytes).read(&mut [0; 64]).map(drop) {
             Err(error) if !matches!(error.kind(), WouldBlock | TimedOut | Interrupted) => Err(error),
             _ => Ok(()),
@@ -132,8 +131,8 @@ impl Signals {
 
 #[cfg(test)]
 mod tests {
-    //! A supervisor catches the signals of its whole process, so each one here is a process
-    //! of its own: this test executable, told to run one of the two functions below.
+    //! A supervisor handles the signals of its whole process, so each runs in a separate process: this test executable,
+    //! invoked with one of the two ignored tests below.
 
     use std::fs;
     use std::path::{Path, PathBuf};
@@ -142,7 +141,7 @@ mod tests {
     use super::*;
 
     const DIR: &str = "MUSTER_TEST_DIR";
-    /// For each life of the worker what it does, by a letter; the last one counts on.
+    /// The worker's behavior in each run, one character per run. The last character repeats.
     const LIVES: &str = "MUSTER_TEST_LIVES";
 
     #[test]
@@ -196,7 +195,7 @@ mod tests {
             Self { dir, process }
         }
 
-        /// Waits for a life of the worker; returns its process ID.
+        /// Waits for the given run of the worker to start, and returns its PID.
         fn life(&self, number: usize) -> Pid {
             let path = self.dir.path().join(number.to_string());
             let pid = poll("the worker does not come", || {
@@ -216,7 +215,7 @@ mod tests {
 
     impl Drop for Supervisor {
         fn drop(&mut self) {
-            // Killed, it would leave its worker behind.
+            // SIGKILL would orphan the worker.
             if let Ok(None) = self.process.try_wait() {
                 self.signal(SIGTERM);
                 let until = Instant::now() + Duration::from_secs(5);
@@ -241,14 +240,14 @@ mod tests {
     }
 
     #[test]
-    fn a_worker_that_ends_in_any_way_is_started_again_by_the_same_parent() {
+    fn the_same_supervisor_restarts_the_worker_after_any_exit() {
         let mut supervisor = Supervisor::run("01w");
         supervisor.life(0);
         let began = Instant::now();
         let second = supervisor.life(1);
         let third = supervisor.life(2);
         assert_ne!(second, third);
-        // The second pause is twice the first.
+        // The second backoff is twice the first.
         assert!(began.elapsed() > FIRST_PAUSE * 5 / 2, "{:?}", began.elapsed());
         child::kill(third, signal_hook::consts::SIGKILL);
         supervisor.life(3);
@@ -256,12 +255,12 @@ mod tests {
     }
 
     #[test]
-    fn a_request_to_end_is_passed_on_and_fulfilled_when_the_worker_has_ended() {
+    fn shutdown_is_forwarded_and_completes_when_the_worker_exits() {
         for signal in [SIGTERM, SIGINT] {
             let mut supervisor = Supervisor::run("w");
             let worker = supervisor.life(0);
             supervisor.signal(signal);
-            // How the worker ended does not matter: it was asked to.
+            // The worker's exit code does not matter after a requested shutdown.
             assert_eq!(supervisor.end().code(), Some(0));
             assert!(supervisor.dir.path().join("told").exists());
             assert!(!Path::new("/proc").join(worker.as_raw_pid().to_string()).exists());
@@ -270,13 +269,13 @@ mod tests {
     }
 
     #[test]
-    fn a_request_to_end_does_not_wait_for_the_next_life() {
+    fn shutdown_does_not_wait_for_the_backoff() {
         let mut supervisor = Supervisor::run("1");
         supervisor.life(3);
         let asked = Instant::now();
         supervisor.signal(SIGTERM);
         assert_eq!(supervisor.end().code(), Some(0));
-        // The pause it is in takes 1.6 s.
+        // The current backoff is 1.6 s.
         assert!(asked.elapsed() < Duration::from_secs(1), "{:?}", asked.elapsed());
     }
 }

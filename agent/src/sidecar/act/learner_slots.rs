@@ -37,7 +37,7 @@ impl Executor {
         let (noted, noted_log) = identity.map_or((None, None), |id| (id.learner_places, id.log_without_3_5_from));
         let (slots, log) = match plan {
             StartPlan::New { .. } => (UNDECIDED, None),
-            // What it will read is what the others have.
+            // A joiner's WAL gets its entries from the other members' WALs.
             StartPlan::Existing { learner_places, .. } => (*learner_places, member.peer_wals_upgraded.then_some(ALL)),
             StartPlan::Resume => (of_data(identity, slots_of_peers(member)), noted_log),
         };
@@ -123,7 +123,7 @@ mod tests {
     use crate::volume::Home;
 
     #[test]
-    fn data_keeps_the_places_that_its_log_was_written_with() {
+    fn data_keeps_the_learner_slots_that_its_wal_was_written_with() {
         let home = Home {
             namespace: "ns".into(),
             cluster: "db".into(),
@@ -140,7 +140,7 @@ mod tests {
         assert_eq!(of(None, None, None), LEARNER_PLACES);
     }
 
-    /// Members that were started by different releases would differ.
+    /// Otherwise, members started by different releases would disagree.
     #[test]
     fn no_release_changes_the_number() {
         assert_eq!(started_with(UNDECIDED), 8);

@@ -1,8 +1,8 @@
-//! The log line of each action: a sentence for people, and the fields `action` and `member` for machines.
+//! The log line of each action: a readable message, and the structured fields `action` and `member`.
 
 use muster_membership::{Action, MemberId, Observed, RollbackStep, StartPlan};
 
-/// An action in words. It is made before the action runs, which discards the member list.
+/// The description of an action. It is built beforehand, because running the action discards the member list.
 #[derive(Debug)]
 pub(super) struct ActionLog {
     name: &'static str,

@@ -18,21 +18,21 @@ use crate::sidecar::member::opened;
 use crate::socket::server::LauncherPhase;
 use crate::volume::JoinRecord;
 
-/// Time that an etcd gets to answer its clients before its member is removed. Longer requests fail, as those do that an
-/// etcd has when it is restarted.
+/// How long etcd gets to finish in-flight requests before its member is removed. Longer requests fail, as they do in a
+/// restart.
 const TIME_TO_ANSWER: Duration = Duration::from_millis(300);
 
-/// Time in which an etcd ends that was told to, at the latest: its launcher kills one that leaves after a second.
+/// The longest that etcd takes to exit once it is signalled. The launcher kills a leaving etcd after 1 s.
 const TIME_TO_END: Duration = Duration::from_millis(1_200);
 
-/// Time that another member gets to answer.
+/// The timeout for a request to another member's peer port.
 const TIME_TO_CONNECT: Duration = Duration::from_millis(1_000);
 
 impl Executor {
     /// Adds this seat as a learner, and records the member on the volume.
     pub(super) async fn add_learner(&self, member: &mut LocalMember) -> anyhow::Result<()> {
         let (cluster, leader) = self.change_endpoint(member)?;
-        // A member that cannot be noted would be taken for another volume's, and removed again.
+        // A member that the volume cannot record would be mistaken for another volume's, and removed again.
         if let Err(error) = opened(&mut member.volume)?.rewrite() {
             return record_outcome(
                 member,
@@ -70,8 +70,8 @@ impl Executor {
         record_outcome(member, changed)
     }
 
-    /// Makes sure that members can be reached as `peer_url` says, by the example of all others: the connections that they have
-    /// would hide that a NetworkPolicy closes the port, or that a certificate is not accepted.
+    /// Checks that all other members are reachable with the scheme and port of `peer_url`. Their established
+    /// connections would hide a NetworkPolicy that blocks the port, or a rejected certificate.
     async fn others_listen_as(&self, member: &LocalMember, peer_url: &str) -> anyhow::Result<()> {
         let port = peer_url.rsplit(':').next().unwrap_or_default();
         let certificates = match peer_url.starts_with("https") {
@@ -102,18 +102,19 @@ impl Executor {
         member.forget_list();
         let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
         if own == Some(id) {
-            // Removal ends etcd; without a launcher that listens, its container restarts once more.
+            // The removal makes etcd exit. If the launcher misses this message, the container restarts once more.
             _ = self.ctx.launcher.send_leaving();
         }
         let mut removed = self.ctx.etcd.remove(&url, cluster, id).await;
         let is_ending = std::mem::take(&mut self.is_ending_etcd);
         if is_ending && removed.as_ref().is_err_and(Failure::is_of_connections) && self.ends_within(TIME_TO_END).await {
-            // The leader lets a connected member go only if the others have been connected for five seconds. One that has ended
-            // may go at once.
+            // The leader removes a connected member only if the others have been connected for 5 s. It removes a
+            // stopped member at once.
             removed = self.ctx.etcd.remove(&url, cluster, id).await;
         }
         if own == Some(id) && removed.is_ok() && !is_ending {
-            // A removed etcd keeps accepting writes for up to 1 s, and fails them all. The signal sends its clients elsewhere.
+            // A removed etcd keeps accepting writes for up to 1 s, and fails them all. The signal moves its clients to
+            // other members.
             _ = self.ctx.launcher.send_end();
         }
         let refused = removed.as_ref().is_err_and(Failure::is_of_connections);
@@ -124,7 +125,7 @@ impl Executor {
     /// Stops the local etcd, and waits until it has responded to the requests in flight. Watches keep it running
     /// longer; their clients reconnect to other members once it has exited.
     pub(super) async fn end_etcd(&mut self, member: &mut LocalMember) -> anyhow::Result<()> {
-        // It is ended only if its removal can be asked for.
+        // Stop etcd only if there is a leader to request the removal from.
         let (_, url) = self.change_endpoint(member)?;
         anyhow::ensure!(
             url != self.ctx.local_url(),
@@ -148,11 +149,11 @@ impl Executor {
             anyhow::bail!("the local etcd's status is no longer known");
         };
         let cluster = own.identity.cluster;
-        // Only the leader hands leadership on: one elsewhere is asked for it.
+        // Only the leader can transfer leadership, and it may be an external member.
         let leader = own.leader.map(|id| Identity { member: id, cluster });
         let url = leader.and_then(|leader| member.url_of(leader));
         let url = url.unwrap_or_else(|| self.ctx.local_url());
-        // Answers on their way name the leader of before.
+        // In-flight responses would name the previous leader.
         self.ctx.requests.forget_statuses();
         let moved = self.transfer(member, &url, Identity { member: to, cluster }).await;
         record_outcome(member, moved)
@@ -184,7 +185,7 @@ impl Executor {
         };
         let leader = member.observed.leader_of(cluster, self.ctx.now());
         let Some(url) = leader.and_then(|id| member.url_of(Identity { member: id, cluster })) else {
-            // The next look asks the peers for the leader; this step is not tried again before that.
+            // Make the next poll ask the peers for the leader before this action is retried.
             member.observed.peers = Reading::default();
             return record_outcome(member, Err(Failure::Refused("the leader is not responding".into())));
         };
@@ -192,7 +193,7 @@ impl Executor {
     }
 }
 
-/// The client URLs of the voters that answer.
+/// The client URLs of the voters that respond.
 fn voters_urls(member: &LocalMember, cluster: ClusterId) -> Vec<String> {
     let list = member.observed.list.seen.iter().flat_map(|(_, list)| list.voters());
     list.filter_map(|(id, _)| member.url_of(Identity { member: *id, cluster }))
@@ -201,7 +202,7 @@ fn voters_urls(member: &LocalMember, cluster: ClusterId) -> Vec<String> {
 
 /// Records a refusal for the seat's message.
 fn record_outcome<T>(member: &mut LocalMember, outcome: Result<T, Failure>) -> anyhow::Result<T> {
-    // etcd's word for it alarms people, and is most often about a member that has just come.
+    // "unhealthy cluster" sounds alarming, but usually means that a member has only just connected.
     let outcome = outcome.map_err(|failure| match failure.is_of_connections() {
         true => Failure::Refused(format!(
             "{failure} (etcd requires its voters to have been connected for 5 s)"

@@ -1,5 +1,5 @@
-//! The act stage. It executes the actions of a decision in order, and stops at the first that does not certainly
-//! succeed.
+//! The act stage. It executes the actions of a decision in order, and stops at the first that is not known to have
+//! succeeded.
 
 mod learner_slots;
 mod log;
@@ -56,7 +56,7 @@ pub(crate) struct Executor {
 }
 
 impl Executor {
-    /// Creates an executor that notifies `snapshot_come` when a snapshot has been uploaded.
+    /// Creates an executor that notifies `snapshot_uploaded` when a snapshot has been uploaded.
     pub(crate) fn new(ctx: Arc<Context>, snapshot_uploaded: Arc<Notify>) -> Self {
         Self {
             ctx,
@@ -79,11 +79,11 @@ impl Executor {
         decided: Time,
     ) {
         for action in &decision.actions {
-            // A decision of a while ago was made from another world: look again.
+            // The decision is stale, so observe again.
             if self.ctx.now().since(decided) > FRESHNESS {
                 return;
             }
-            // A step forgets what it was decided from.
+            // Build these first, because an action discards the readings that it was based on.
             let event = event_of_step(action, &member.observed, &decision.why);
             let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
             let change = membership_changes::kind(action, event.as_ref().map(|event| event.reason), own);
@@ -175,8 +175,8 @@ impl Executor {
         }
     }
 
-    /// Publishes the members in place of the leader's agent. A change since the read comes from that agent, or the
-    /// write is retried.
+    /// Publishes the members on behalf of the leader's agent. After a conflict, the write is retried unless that agent
+    /// has published.
     async fn publish_members(&self, member: &mut LocalMember) -> anyhow::Result<()> {
         let published = std::mem::take(&mut member.observed.published).seen;
         let cluster = self.ctx.workload.cluster().borrow().clone();
@@ -207,7 +207,7 @@ impl Executor {
     ) -> anyhow::Result<()> {
         let me = member.observed.me.clone();
         self.note_claim(member, token, cluster)?;
-        // Before the record names the claim: another agent that reads it there must find data reported here.
+        // Report data before writing the claim, so that any agent that reads the claim also finds data on this seat.
         reporter.report_data();
         let operated = self.ctx.workload.cluster().borrow().is_some();
         let claimed = self.ctx.birth.claim(token, me.seat, &me.volume, cluster, operated);
@@ -219,7 +219,7 @@ impl Executor {
         let me = member.observed.me.clone();
         let wal = member.observed.disk.wal;
         let before = wal.ok_or_else(|| anyhow::anyhow!("the volume no longer has etcd data"))?;
-        // Without it, etcd would have ended for nothing.
+        // Check first that the recovery can succeed, or etcd would be stopped for nothing.
         let volume = opened(&mut member.volume)?;
         volume.has_room_for_another()?;
         if member.observed.disk.foreign {
@@ -236,11 +236,11 @@ impl Executor {
         Ok(self.ctx.birth.claim_recovery(claim, before.cluster).await?)
     }
 
-    /// Withdraws the recovery claim, from the record first: until then the volume must know of it.
+    /// Withdraws the recovery claim. The volume must keep its copy until the birth record no longer has the claim.
     async fn withdraw_recovery(&self, member: &mut LocalMember) -> anyhow::Result<()> {
         member.observed.birth = Reading::default();
         self.ctx.birth.withdraw_recovery(&member.observed.me.volume).await?;
-        // The claim by which this seat once founded the cluster that goes on stays.
+        // Keep the bootstrap claim if this seat bootstrapped the current cluster.
         let own = member.observed.disk.wal.map(|wal| wal.cluster.0);
         member.update_volume(|id| id.claim = id.claim.take().filter(|claim| Some(claim.cluster_id.0) == own))
     }
@@ -271,7 +271,7 @@ fn note_setback(member: &mut LocalMember, action: &Action, log: &ActionLog, erro
     let setback = Some((action.clone(), error));
     let Some((_, error)) = &setback else { return };
     let known = member.observed.setback.as_ref().is_some_and(|(before, words)| {
-        // The token of a claim is another one each time.
+        // Compare only the kind of action, because each bootstrap claim has a new token.
         words == error && std::mem::discriminant(before) == std::mem::discriminant(action)
     });
     log.failed(error, known);

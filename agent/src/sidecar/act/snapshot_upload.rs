@@ -51,7 +51,7 @@ const WRITE: usize = 1 << 20;
 /// The number of staged bytes between two checks of the free space.
 const CHECK_EVERY: u64 = 8 << 20;
 
-/// The maximum number of connections. All but one can only be told to wait.
+/// The maximum number of connections. Only one at a time can upload.
 const MOST_SENDERS: usize = 16;
 
 /// A listener for one snapshot. Dropping it closes the port; a client that is connected still gets its response.
@@ -73,7 +73,7 @@ impl Drop for SnapshotUpload {
 pub(crate) struct TargetEtcd {
     image: String,
     quota: u64,
-    /// The ID of the rollback, if the snapshot is staged beside an etcd that serves.
+    /// The rollback ID, if the snapshot is staged while etcd is serving.
     rollback: Option<String>,
 }
 
@@ -109,7 +109,7 @@ enum UploadError {
 }
 
 impl SnapshotUpload {
-    /// Listens for a snapshot for `etcd`, and notifies `come` once it is complete and durable at `file`.
+    /// Listens for a snapshot for `etcd`, and sends a notification once it is complete and durable at `file`.
     ///
     /// # Errors
     /// The port is in use.
@@ -225,7 +225,7 @@ async fn receive(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Res
     let source = header.and_then(|json| serde_json::from_slice(json.as_bytes()).ok());
     let outcome = write(request.into_body(), &source.unwrap_or_default(), &part, expected).await;
     if outcome.is_err() {
-        // It may be what has filled the disk.
+        // The partial file may be what filled the disk.
         _ = tokio::fs::remove_file(&part).await;
     }
     outcome
@@ -255,7 +255,7 @@ async fn write(
         };
         if let Ok(bytes) = frame.map_err(|_| UploadError::Gone)?.into_data() {
             hash.push(&bytes);
-            // After a failure the rest is read all the same: a connection that is closed with bytes unread loses its answer.
+            // Keep reading after a failure: closing a connection with unread data would lose the response.
             if written.is_ok() && stages && hash.received() >= next_check {
                 (written, next_check) = (has_room(hash.received()), hash.received() + CHECK_EVERY);
             }
@@ -302,7 +302,7 @@ impl Executor {
         let (Some(file), Some(volume)) = (file.filter(|_| waits && self.upload.is_none()), &member.volume) else {
             return;
         };
-        // Older snapshots take the room for this one.
+        // Delete older snapshots to free space for this one.
         let prepared = rollback.map_or_else(|| volume.forget_snapshots(), |id| volume.begin_staging(id));
         if let Err(error) = prepared {
             tracing::warn!(%error, "failed to prepare the volume for a snapshot");
@@ -340,7 +340,8 @@ mod tests {
         [vec![0; 512], hash].concat()
     }
 
-    /// Sends `body` as a part of `length` bytes, and hangs up; returns the answer.
+    /// Sends `body` with a content length of `length`, and returns the response. Disconnects early if `body` is
+    /// shorter.
     async fn send(address: SocketAddr, length: usize, body: &[u8]) -> String {
         let mut stream = TcpStream::connect(address).await.unwrap();
         let head =
@@ -355,7 +356,7 @@ mod tests {
         answer
     }
 
-    /// The same, when the sender before it is seen to be gone.
+    /// Like `send`, but retries until the server has noticed that the previous sender is gone.
     async fn answered(address: SocketAddr, length: usize, body: &[u8]) -> String {
         loop {
             let answer = send(address, length, body).await;
@@ -370,7 +371,7 @@ mod tests {
     }
 
     async fn open_for(folder: &Path, rollback: Option<&str>) -> (SnapshotUpload, SocketAddr, Arc<Notify>) {
-        // Somebody else may take the port in between: then the test says so.
+        // The test fails if another process takes the port in between.
         let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
         let come = Arc::<Notify>::default();
         let file = folder.join("snapshot-1.db");
@@ -385,7 +386,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_whole_snapshot_is_kept_before_its_sender_is_told() {
+    async fn a_complete_snapshot_is_stored_before_the_response() {
         let folder = tempfile::tempdir().unwrap();
         let (_upload, address, come) = open(folder.path()).await;
         let answer = send(address, snapshot().len(), &snapshot()).await;
@@ -395,7 +396,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_volume_without_room_is_told_and_the_next_sender_may_find_some() {
+    async fn a_full_volume_is_reported_and_a_retry_can_succeed() {
         let folder = tempfile::tempdir().unwrap();
         let (_upload, address, _) = open(folder.path()).await;
         std::os::unix::fs::symlink("/dev/full", folder.path().join("snapshot-1.part")).unwrap();
@@ -411,7 +412,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_cut_short_or_changed_leaves_nothing() {
+    async fn a_truncated_or_corrupt_upload_leaves_no_files() {
         let folder = tempfile::tempdir().unwrap();
         let (_upload, address, _) = open(folder.path()).await;
         let whole = snapshot();
@@ -425,7 +426,7 @@ mod tests {
             let said = answered(address, length, body).await;
             assert!(said.starts_with(answer), "{said}");
         }
-        // The next one may be whole.
+        // A later, complete upload still succeeds.
         assert!(answered(address, whole.len(), &whole).await.starts_with("HTTP/1.1 200"));
         let files = std::fs::read_dir(folder.path()).unwrap().count();
         assert_eq!(files, 2, "the snapshot and its description");
@@ -445,7 +446,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_a_database_for_the_present_request_is_staged() {
+    async fn only_a_database_for_the_current_request_is_staged() {
         let small = include_bytes!("../../../../tests/corpus/database/etcd-3.6.16.db");
         for (id, body, answer, files) in [
             ("b", &[][..], "HTTP/1.1 404", 0),

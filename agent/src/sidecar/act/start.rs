@@ -1,4 +1,4 @@
-//! The start of etcd: the flags go to the launcher, after what must be durable is on the volume.
+//! Starts etcd: makes the required state durable on the volume, and then sends the flags to the launcher.
 
 use std::time::Duration;
 
@@ -19,23 +19,24 @@ use crate::socket::protocol::{RestoreOrder, StartOrder};
 use crate::volume::database;
 use crate::volume::{Archiving, FoundingClaim, Volume};
 
-/// Time that the kubelet gets to bring the present certificates.
+/// How long to wait for the kubelet to mount the current certificates.
 const CERTIFICATES_PATIENCE: Duration = Duration::from_secs(20);
-/// Time in which a joining etcd must have begun its log. It asks each member before that, for two seconds if nobody is
-/// there, and for ever if the node dies after the connection is made. The leader's agent evicts a silent learner after
-/// two minutes.
+/// The time within which a joining etcd must create its WAL. It first queries every member, which takes 2 s for an
+/// unreachable one, and hangs if a node dies after accepting the connection. The leader's agent evicts an unresponsive
+/// learner after 2 min.
 const TIME_TO_BEGIN: Duration = Duration::from_secs(40);
 
 impl Executor {
-    /// Has the launcher start etcd.
+    /// Tells the launcher to start etcd.
     pub(super) fn start(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<()> {
-        // Not for long: certificates that somebody has changed since are no reason to keep data from serving.
+        // The wait is bounded, so that certificates that have changed since cannot keep the member down.
         anyhow::ensure!(
             self.ctx.age() > CERTIFICATES_PATIENCE || !self.ctx.config.certificates.are_outdated(),
             "the kubelet has not mounted the current CA certificates yet"
         );
         if let StartPlan::New { token, from_snapshot } = plan {
-            // The record may hold the claim of an earlier attempt whose write seemed lost: the record counts.
+            // The birth record is authoritative. It may hold the claim of an earlier attempt whose write appeared to
+            // fail.
             let claim = FoundingClaim {
                 token: token.clone(),
                 cluster_id: HexId(founding_cluster_id(&member.observed.me.peer_url, token).0),
@@ -51,7 +52,7 @@ impl Executor {
             }
         }
         if *plan == StartPlan::Resume && self.ctx.exited_with_full_disk() && archives_are_in_the_way(member) {
-            // An etcd that cannot write ends before it could be seen to vote. Its start waits for nothing.
+            // On a full disk, etcd exits before it is seen to vote, so prune now. A failure does not block the start.
             if let Err(error) = prune_archives(member) {
                 tracing::warn!(%error, "failed to delete archives to free space for etcd");
             }
@@ -98,7 +99,7 @@ impl Executor {
         })?)
     }
 
-    /// Describes the snapshot that is here, and chooses the revision at which the cluster starts from it.
+    /// Describes the snapshot on the volume, and chooses the restored cluster's first revision.
     fn restored_from(&self, member: &LocalMember) -> anyhow::Result<SnapshotSource> {
         let source = snapshot_source(member)?;
         let (volume, snapshot) = (member.volume.as_ref(), member.awaited_snapshot());
@@ -106,7 +107,7 @@ impl Executor {
             .zip(snapshot)
             .is_some_and(|(volume, snapshot)| volume.has_prepared(&snapshot))
         {
-            // The preparation has chosen it, and noted it in the description.
+            // The rollback's preparation has already recorded the first revision in the description.
             return Ok(source);
         }
         let data = source.revision.and_then(|it| it.try_into().ok()).unwrap_or(0);
@@ -123,13 +124,14 @@ impl Executor {
         })
     }
 
-    /// The order to make data from the snapshot that is here. Without it etcd must not start: the cluster would begin empty.
+    /// Builds the order to restore the snapshot on the volume. etcd must not start without it, or the cluster would be
+    /// empty.
     fn restore_order(&self, member: &LocalMember, seat: SeatFlags<'_>, token: &str) -> anyhow::Result<RestoreOrder> {
         let (Some(volume), Some(snapshot)) = (&member.volume, member.awaited_snapshot()) else {
             anyhow::bail!("the snapshot is no longer available");
         };
         let made = volume.restored();
-        // If the file is no database, `etcdutl` says so.
+        // If the file is not a database, `etcdutl` reports the error.
         let last = database::revisions(&snapshot).map_or(0, |revisions| revisions.last_key);
         let first = volume.identity().restored_from.as_ref().map(SnapshotSource::started_at);
         let bump = first
@@ -142,7 +144,7 @@ impl Executor {
     }
 }
 
-/// Makes the directory that a rollback has prepared etcd's data. Returns false if there is none.
+/// Installs the data directory that a rollback has prepared. Returns false if there is none.
 fn install_prepared(member: &LocalMember) -> anyhow::Result<bool> {
     match (&member.volume, member.awaited_snapshot()) {
         (Some(volume), Some(snapshot)) => Ok(volume.install_prepared(&snapshot)?),
@@ -150,11 +152,11 @@ fn install_prepared(member: &LocalMember) -> anyhow::Result<bool> {
     }
 }
 
-/// True if members that run elsewhere are there: their certificates have names of their own. A member that starts again without
-/// an answer of the API server has to know them as before, so it is noted on the volume.
+/// Whether the cluster has external members, whose certificates have other common names. The result is recorded on the
+/// volume, so that a member still accepts them if it restarts while the API server is unavailable.
 fn is_beside_others(member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<bool> {
     let noted = opened(&mut member.volume)?.identity().beside_others;
-    // Those belong to the cluster before, if another one begins.
+    // Once a successor cluster has begun, the external members belong to its predecessor.
     let beside = |record: &Birth| !record.joins.is_empty() && !record.begun;
     let known = member.observed.known_record().map(beside);
     let there = known.unwrap_or(noted);
@@ -167,7 +169,7 @@ fn is_beside_others(member: &mut LocalMember, plan: &StartPlan) -> anyhow::Resul
     Ok(there)
 }
 
-/// Describes the snapshot that is here: by what its sender said, and by the database itself.
+/// Describes the snapshot on the volume, from the uploader's metadata and from the database itself.
 fn snapshot_source(member: &LocalMember) -> anyhow::Result<SnapshotSource> {
     let (Some(record), Some(file)) = (member.observed.known_record(), member.awaited_snapshot()) else {
         anyhow::bail!("the snapshot is no longer available");
@@ -177,13 +179,13 @@ fn snapshot_source(member: &LocalMember) -> anyhow::Result<SnapshotSource> {
     Ok(SnapshotSource {
         source: record.snapshot.clone().unwrap_or_default(),
         revision: revision.or(sent.revision),
-        // A recovery has no sender, and the snapshot of a rollback may be of an earlier cluster than the last.
+        // A recovery has no uploader, and a rollback's snapshot may predate the last cluster.
         cluster_id: sent.cluster_id.or(record.predecessors.last().map(|id| HexId(id.0))),
         ..sent
     })
 }
 
-/// Archives a log without a single commit: etcd would resume from it, and wait for a leader for ever.
+/// Archives a WAL that has no commits. etcd would resume from it and wait forever for a leader.
 fn set_unborn_aside(member: &mut LocalMember) -> anyhow::Result<()> {
     let volume = opened(&mut member.volume)?;
     if !volume.is_unborn()? {
@@ -202,7 +204,7 @@ fn set_unborn_aside(member: &mut LocalMember) -> anyhow::Result<()> {
     match volume.archive_unborn(archiving) {
         Ok(_) => tracing::info!("archived a WAL that has no commits"),
         Err(error) => {
-            // Opening it again finishes what was begun.
+            // Reopening the volume completes the interrupted archiving.
             member.volume = None;
             return Err(error.into());
         }

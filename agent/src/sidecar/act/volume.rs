@@ -11,10 +11,10 @@ use crate::sidecar::member::opened;
 use crate::volume::archive::LEARNER;
 use crate::volume::{MinFree, Tombstone};
 
-/// Archives that are kept, unless the disk is nearly full.
+/// The number of archives to keep, unless the disk is nearly full.
 const KEEP: usize = 1;
-/// Free disk below which the newest archive goes too. With 1 GiB etcd can still write its next logs (64 MB each) and
-/// snapshots, and its database can grow until somebody has looked.
+/// The free space below which even the newest archive is deleted. With 1 GiB, etcd can still write its next WAL files
+/// (64 MB each) and snapshots, and the database can grow until an administrator reacts.
 const MIN_FREE: MinFree = MinFree {
     percent: 5,
     bytes: 1 << 30,
@@ -130,7 +130,7 @@ pub(super) fn keep_database(member: &mut LocalMember, why: &str) -> anyhow::Resu
 
 pub(super) fn prune_archives(member: &mut LocalMember) -> anyhow::Result<()> {
     let volume = opened(&mut member.volume)?;
-    // First, so that no archive is deleted for the space that a snapshot takes.
+    // Delete snapshots first, so that no archive is deleted because of the space that they take.
     volume.forget_snapshots()?;
     volume.prune(KEEP, MIN_FREE)?;
     member.memory.pruned = true;

@@ -19,7 +19,7 @@ impl Executor {
         member.observed.first_start = None;
         // Without a launcher, etcd recovers by itself.
         if self.ctx.launcher.send_end().is_ok() {
-            // A last response must not get the learner promoted.
+            // Wait for the exit, so that a final response cannot get the learner promoted.
             self.ends_within(FRESHNESS).await;
         }
     }

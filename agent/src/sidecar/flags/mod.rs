@@ -1,25 +1,25 @@
-//! etcd's start flags: from the pod's settings and the core's plan to arguments. The defaults that depend on etcd's version
-//! are in `launcher/defaults.rs`.
+//! Builds etcd's flags from the pod's settings and the core's plan. The defaults that depend on etcd's version are in
+//! `launcher/defaults.rs`.
 //!
 //! | flag | value |
 //! |---|---|
 //! | `--name` | the pod's name, which is also the seat's |
 //! | `--data-dir` | `data` on the volume |
-//! | `--listen-peer-urls`, `--listen-client-urls`, `--listen-metrics-urls` | every address of the pod, at the usual ports |
+//! | `--listen-peer-urls`, `--listen-client-urls`, `--listen-metrics-urls` | every address of the pod, on the standard ports |
 //! | `--listen-client-http-urls` | the same at the HTTP port, if the spec has one |
 //! | `--advertise-client-urls` | the seat's DNS name, as in its peer URL |
 //! | `--initial-advertise-peer-urls` | the seat's peer URL |
 //! | `--cert-file` and the like | the pod's certificates, where the cluster uses TLS |
-//! | `--trusted-ca-file`, `--client-cert-file`, `--auth-token` | with TLS; these come from [`crate::sidecar::flags::client_auth`] |
-//! | `--auto-compaction-mode`, `--auto-compaction-retention` | an hour of history, unless the further options say otherwise or a migration is under way |
-//! | the further options | as the EtcdCluster's spec has them |
-//! | `--initial-cluster` | the plan's: this seat alone, or the members that this one joins |
-//! | `--initial-cluster-state` | the plan's: `new` once in the life of a cluster, else `existing` |
+//! | `--trusted-ca-file`, `--client-cert-file`, `--auth-token` | with TLS; see [`crate::sidecar::flags::client_auth`] |
+//! | `--auto-compaction-mode`, `--auto-compaction-retention` | 1 h, unless extra options override it, or in a migration |
+//! | extra options | from the EtcdCluster's spec |
+//! | `--initial-cluster` | from the plan: this seat alone, or the members that this one joins |
+//! | `--initial-cluster-state` | from the plan: `new` once in the life of a cluster, else `existing` |
 //! | `--initial-cluster-token` | the plan's token, for a new cluster |
 //!
 //! The last three matter only while there is no data: etcd ignores them when it resumes (etcd
-//! `server/etcdserver/bootstrap.go`). `new` is never given for a resume, so that a volume whose log is gone
-//! cannot found a second cluster.
+//! `server/etcdserver/bootstrap.go`). `new` is never passed for a resume, so that a volume that has lost its WAL cannot
+//! bootstrap a second cluster.
 
 pub(super) mod client_auth;
 
@@ -42,20 +42,20 @@ pub(crate) struct SeatFlags<'a> {
     pub(crate) peer_url: &'a str,
     /// The port for etcd's HTTP API, if that is not the client port.
     pub(crate) http_port: Option<u16>,
-    /// True if the pod's first address is of IPv6. etcd listens in both families with either notation, where the kernel
-    /// has both.
+    /// Whether the pod's primary address is IPv6. On a dual-stack kernel, etcd listens on both families with either
+    /// wildcard.
     pub(crate) ipv6: bool,
     /// The cluster's certificates.
     pub(crate) certificates: &'a Certificates,
-    /// The common name that the certificate of every member has; none while members that run elsewhere are there.
+    /// The common name that peer certificates must have; `None` while there are external members.
     pub(crate) common_name: Option<&'a str>,
-    /// True while the old members of a migration are there.
+    /// Whether the old members of a migration remain.
     pub(crate) migrating: bool,
-    /// Further flags, of the EtcdCluster's spec.
+    /// Extra flags from the EtcdCluster's spec.
     pub(crate) options: &'a [String],
 }
 
-/// etcd's arguments for a start by `plan`.
+/// Returns etcd's arguments for `plan`.
 pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> {
     let SeatFlags { name, .. } = seat;
     let peer_url = registered_url(seat, plan);
@@ -110,9 +110,9 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
     flags
 }
 
-/// The URLs at which etcd listens for clients, and those for HTTP alone, which leave the former to gRPC.
+/// The client listen URLs, and the HTTP-only URLs if any. With the latter, the former serve only gRPC.
 ///
-/// A port for gRPC alone cannot serve both plain text and TLS (`onlyGRPC` in etcd's `embed/serve.go`). A pod that accepts
+/// A gRPC-only port cannot serve both plain text and TLS (`onlyGRPC` in etcd's `embed/serve.go`). A pod that accepts
 /// both therefore serves everything on both ports.
 fn client_listeners(seat: SeatFlags<'_>, any: &str) -> (String, Option<String>) {
     let schemes = seat.certificates.transport().client_schemes();
@@ -129,8 +129,8 @@ fn client_listeners(seat: SeatFlags<'_>, any: &str) -> (String, Option<String>) 
     }
 }
 
-/// The arguments of `etcdutl` that make a data directory from a snapshot. The member and the cluster in it have the IDs that
-/// etcd itself gives them when it starts with the same URL and token. `bump` is added to its revision.
+/// Returns the `etcdutl` arguments that restore a snapshot to a data directory. The member and cluster IDs are those
+/// that etcd would derive from the same URL and token. `bump` is added to the revision.
 pub(crate) fn restore_args(
     name: &str,
     peer_url: &str,
@@ -139,7 +139,7 @@ pub(crate) fn restore_args(
     made: &Path,
     bump: u64,
 ) -> Vec<String> {
-    // The database of a member has no hash at its end, by which `etcdutl` would know a snapshot that was handed in.
+    // An uploaded snapshot has a trailing hash for `etcdutl` to verify. A member's database file has none.
     let hashed = snapshot.metadata().is_ok_and(|file| file.len() % 512 != 0);
     vec![
         "snapshot".into(),
@@ -156,9 +156,9 @@ pub(crate) fn restore_args(
     ]
 }
 
-/// The flags of a member that speaks to nobody without a certificate. Its own to other members is not the one that it
-/// shows them as a server: etcd looks up every host that a client's certificate names (`checkCertSAN` in etcd's
-/// `listener_tls.go`), and DNS servers would remember that the seats to come have no name.
+/// The flags that require mutual TLS from clients and peers. The peer client certificate differs from the peer server
+/// certificate: etcd resolves every host name in a client certificate (`checkCertSAN` in etcd's `listener_tls.go`), and
+/// DNS servers would cache the negative responses for future seats.
 fn tls_flags(seat: SeatFlags<'_>) -> Vec<String> {
     let file = |flag: &str, certificate, file| {
         let path = seat.certificates.path(certificate, file);
@@ -179,8 +179,8 @@ fn tls_flags(seat: SeatFlags<'_>) -> Vec<String> {
     flags
 }
 
-/// The seat's URL as the member list has it: etcd refuses to join with another one. It may have changed since the seat was
-/// added.
+/// The seat's peer URL in the member list. etcd refuses to join with any other, and the seat's own URL may have changed
+/// since it was added.
 fn registered_url<'a>(seat: SeatFlags<'a>, plan: &'a StartPlan) -> &'a str {
     let members = match plan {
         StartPlan::Existing { initial_cluster, .. } => initial_cluster.as_slice(),
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_resume_never_says_new() {
+    fn a_resume_never_uses_cluster_state_new() {
         assert_flags(
             seat(),
             &StartPlan::Resume,
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_with_tls_speaks_to_nobody_without_a_certificate_of_the_cluster() {
+    fn a_member_with_tls_requires_client_and_peer_certificates() {
         let certificates = Certificates::of_folder("db.prod.svc", "/tls");
         let given = SeatFlags {
             peer_url: "https://db-1.db-peer:2380",
@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_of_ipv6_listens_on_every_address_of_ipv6() {
+    fn an_ipv6_pod_listens_on_the_ipv6_wildcard() {
         let given = SeatFlags { ipv6: true, ..seat() };
         let flags = start_flags(given, &StartPlan::Resume);
         assert_eq!(
@@ -394,7 +394,7 @@ mod tests {
     }
 
     #[test]
-    fn further_options_stand_between_the_seats_flags_and_the_plans() {
+    fn extra_options_come_between_the_seat_flags_and_the_plan_flags() {
         let options = ["--quota-backend-bytes=1".to_owned(), "--snapshot-count=2".to_owned()];
         let given = SeatFlags {
             options: &options,
@@ -413,14 +413,14 @@ mod tests {
     }
 
     #[test]
-    fn the_usual_mode_alone_keeps_the_usual_retention() {
+    fn setting_only_the_default_compaction_mode_keeps_the_default_retention() {
         let options = &[USUAL_COMPACTION[0].to_owned()];
         let flags = start_flags(SeatFlags { options, ..seat() }, &StartPlan::Resume);
         assert!(flags.iter().any(|flag| flag == USUAL_COMPACTION[1]), "{flags:?}");
     }
 
     #[test]
-    fn whoever_says_how_etcd_forgets_says_all_of_it() {
+    fn a_custom_retention_replaces_both_compaction_defaults() {
         let options = ["--auto-compaction-retention=0".to_owned()];
         let given = SeatFlags {
             options: &options,
@@ -435,7 +435,7 @@ mod tests {
     }
 
     #[test]
-    fn the_host_of_a_peer_url_may_be_an_address_of_ipv6() {
+    fn the_host_of_a_peer_url_may_be_an_ipv6_address() {
         assert_eq!(host_of("http://[fd00::1]:2380"), "[fd00::1]");
         assert_eq!(host_of("nonsense"), "");
     }

@@ -25,7 +25,7 @@ use crate::sidecar::member::MemberView;
 const RETRY: Duration = Duration::from_secs(5);
 /// The interval between checks, in case an administrator has deleted or restored the agents' user.
 const REST: Duration = Duration::from_secs(60);
-/// The number of checks of that user alone between two checks with a login, which costs etcd 0.1 s.
+/// The number of checks of only the agents' user between two full checks, whose login costs etcd 0.1 s.
 const BRIEF_LOOKS: u32 = 9;
 /// The number of consecutive failures that are not published, because etcd may be changing its leader.
 const PATIENCE: u32 = 3;
@@ -58,8 +58,8 @@ struct AuthReconciler {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct AuthInput {
     wish: AuthWish,
-    /// `Some` if the users came with the snapshot that the spec names. Whoever has that can read all of its data anyway, so
-    /// the agents take the users over without the old password.
+    /// `Some` if the users were restored from the snapshot in the spec. Anyone with that snapshot can read all of its
+    /// data anyway, so the agents take over without the old password.
     restored: Option<Restored>,
 }
 
@@ -170,7 +170,7 @@ impl AuthReconciler {
             let wanted = *wish.borrow_and_update();
             let pause = match wanted {
                 None => {
-                    // What was known may change before this agent is beside the leader again.
+                    // The state may change before the local member leads again.
                     (self.known.brief_looks, self.known.failures) = (0, 0);
                     (self.known.enabled, self.known.other) = (None, None);
                     state.send_replace(None);
@@ -181,7 +181,7 @@ impl AuthReconciler {
                     self.tell(&settled, &state);
                     match settled {
                         Ok(()) => REST,
-                        // A look into a file, or a moment without a leader.
+                        // Retry soon: rereading a file is cheap, and the first failures may be due to an election.
                         Err(AuthError::NoSecret(_)) => RETRY,
                         Err(_) if self.known.failures < PATIENCE => RETRY,
                         Err(_) => REST,
@@ -278,7 +278,7 @@ impl AuthReconciler {
                 .enable_authentication(&self.url, &self.user, &password)
                 .await?;
             self.known.enabled = Some(true);
-            // Root may have been there before, with another one.
+            // Root may have existed already, with another password.
             self.known.other = Some((password, Instant::now()));
             return Ok(());
         }
@@ -297,13 +297,13 @@ impl AuthReconciler {
         Ok(())
     }
 
-    /// Lets the agents in without root's old password, if the cluster was restored.
+    /// Gives the agents access without root's old password, if the cluster was restored.
     async fn take_over(&self, restored: Option<Restored>, password: &str) -> Result<(), AuthError> {
         let token = restored.and_then(|it| root_token(&self.certificates, it.own_token_key, Timestamp::now()));
         let token = token.ok_or_else(|| self.locked_out())?;
         self.confirm(AuthWish::On).await?;
         match self.etcd.take_over(&self.url, token, &self.user, password).await {
-            // The spec has chosen another kind of token.
+            // The spec configures another token type.
             Err(failure) if failure.to_string().contains("invalid auth token") => Err(self.locked_out()),
             done => Ok(done?),
         }
@@ -371,8 +371,8 @@ mod tests {
     use crate::kubernetes::Kubernetes;
     use crate::kubernetes::mock_api::{config, pair};
 
-    /// The last request to an etcd whose authentication is on, after a wish to turn it off that the StatefulSet has or does
-    /// not have any more.
+    /// Tries to disable authentication while the StatefulSet requests the given state. Returns the last request that
+    /// etcd received.
     async fn last_request(wish: AuthWish) -> String {
         let etcd = MockEtcd::start(|path| match path.ends_with("/Authenticate") {
             true => Answer::Refusal("etcdserver: authentication failed, invalid user ID or password"),
@@ -421,7 +421,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_wish_that_was_withdrawn_changes_nothing_in_etcd() {
+    async fn a_withdrawn_request_changes_nothing_in_etcd() {
         assert_eq!(last_request(AuthWish::Off).await, "AuthDisable");
         assert_eq!(last_request(AuthWish::On).await, "Authenticate");
     }

@@ -43,7 +43,7 @@ struct DowngradeFacts {
     enabled: bool,
     /// The oldest version that can read the database.
     storage: Option<MinorVersion>,
-    /// The oldest version of a member that runs.
+    /// The oldest version among the running members.
     oldest: Option<MinorVersion>,
     /// Whether all wanted seats vote.
     complete: bool,
@@ -87,7 +87,7 @@ impl Downgrade {
             complete: wanted.seats().all(votes),
             settled: list.members.len() <= wanted.0 as usize,
         };
-        // Without an operator, people change versions by hand.
+        // Without an operator, an administrator may have enabled the downgrade, so it is not cancelled.
         let owned = self.workload.cluster().borrow().is_some();
         next(facts).filter(|step| owned || *step != DowngradeStep::Cancel)
     }
@@ -99,7 +99,8 @@ fn next(facts: DowngradeFacts) -> Option<DowngradeStep> {
             (facts.complete && facts.settled && facts.storage > Some(to)).then_some(DowngradeStep::Enable(to))
         }
         (None, true) => Some(DowngradeStep::Cancel),
-        // A member of the earlier version keeps the cluster's version down by itself, and a seat may join then.
+        // A member of the earlier version already holds the cluster version down, so cancelling is safe and lets a seat
+        // join.
         (Some(to), true) => (!facts.complete && facts.oldest <= Some(to)).then_some(DowngradeStep::Cancel),
         (None, false) => None,
     }
@@ -108,7 +109,7 @@ fn next(facts: DowngradeFacts) -> Option<DowngradeStep> {
 async fn ask(etcd: Etcd, workload: Arc<WorkloadReader>, url: String, mut wish: watch::Receiver<Option<DowngradeStep>>) {
     while let Ok(Some(step)) = wish.wait_for(Option::is_some).await.map(|step| *step) {
         let asked = workload.downgrade();
-        // The watch may be behind, and a pod of the earlier version on its way.
+        // The watch may be stale, and a pod of the earlier version may be about to start.
         let confirmed = workload.read().await.is_ok() && workload.downgrade() == asked;
         if confirmed {
             let to = match step {
@@ -144,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn etcd_is_asked_to_go_back_once_nobody_is_to_join() {
+    fn a_downgrade_is_enabled_once_the_membership_is_settled() {
         let asked = facts(Some(OLD), false);
         assert_eq!(next(asked), Some(DowngradeStep::Enable(OLD)));
         assert_eq!(
@@ -156,14 +157,14 @@ mod tests {
         );
         let settled = false;
         assert_eq!(next(DowngradeFacts { settled, ..asked }), None);
-        // The data is ready: the first members of the new version have changed nothing yet, or it is done.
+        // The data is already readable: the upgrade has not changed it yet, or the conversion has finished.
         let storage = Some(OLD);
         assert_eq!(next(DowngradeFacts { storage, ..asked }), None);
         assert_eq!(next(facts(None, false)), None);
     }
 
     #[test]
-    fn a_way_back_ends_when_nobody_asks_for_it_or_a_seat_is_to_join() {
+    fn a_downgrade_is_cancelled_if_it_is_withdrawn_or_a_seat_must_join() {
         assert_eq!(next(facts(None, true)), Some(DowngradeStep::Cancel));
         let back = facts(Some(OLD), true);
         assert_eq!(next(back), None);
@@ -175,7 +176,7 @@ mod tests {
         assert_eq!(next(joins), None);
         let oldest = Some(OLD);
         assert_eq!(next(DowngradeFacts { oldest, ..joins }), Some(DowngradeStep::Cancel));
-        // One that leaves holds nothing up.
+        // A leaving member does not interrupt the downgrade.
         let settled = false;
         let leaves = DowngradeFacts {
             oldest,

@@ -22,7 +22,7 @@ use crate::socket::server::{LauncherPhase, LauncherState};
 
 /// The interval at which the leader's agent contacts the followers, and its timeout.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
-/// How long a silent follower may delay the election.
+/// How long an unresponsive follower may delay the election.
 const FOLLOWER_TIMEOUT: Duration = Duration::from_millis(250);
 /// The interval at which etcd's port is tried until it is closed.
 const PORT_INTERVAL: Duration = Duration::from_millis(5);

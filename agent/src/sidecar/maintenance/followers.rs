@@ -29,7 +29,7 @@ pub(super) struct Follower {
     /// Its client URL.
     pub(super) url: String,
     pub(super) transferee: Transferee,
-    /// `None` if its agent does not respond, or is of an earlier release.
+    /// `None` if its agent does not respond, or is from an earlier release.
     pub(super) disk: Option<DiskReport>,
 }
 
@@ -116,7 +116,8 @@ impl Followers {
     }
 }
 
-/// The report of the agent beside the member with this client URL. Another pod may have its address by now.
+/// The report from the agent of the member at this client URL. Checks the identity, because the address may have been
+/// reused.
 pub(super) async fn report_of(config: &Config, url: &str, identity: Identity) -> Option<StatusReport> {
     let host = url.split_once("://")?.1.rsplit_once(':')?.0;
     let report = read_report(&KeptConnections::default(), config, host, PEER_TIMEOUT).await;

@@ -1,7 +1,7 @@
-//! Disarms the `CORRUPT` alarms of members that the cluster does not have. The leader's agent does this.
+//! Disarms the `CORRUPT` alarms of former members. The leader's agent does this.
 //!
-//! Every member's database has all alarms, and `etcdutl` keeps them. So a cluster that was restored, rolled back or recovered
-//! from a healthy member's data would refuse writes for a member of the cluster before it.
+//! Every member's database has all alarms, and `etcdutl` keeps them. So a cluster that was restored, rolled back or
+//! recovered from a healthy member's data would refuse writes because of a member of its predecessor.
 
 use std::time::Duration;
 

@@ -83,9 +83,9 @@ struct HashCheckWorker {
     /// The local etcd's client URL.
     url: String,
     config: Config,
-    /// The member that the hashes are of.
+    /// The member that the hashes belong to.
     member: Option<MemberId>,
-    /// The revision whose hash was asked for last.
+    /// The revision whose hash was last requested.
     asked: Option<i64>,
     /// The revision of the last hash that was compared.
     judged: Option<i64>,
@@ -114,7 +114,7 @@ impl HashCheckWorker {
         if let Some(revision) = self.new_hash().await? {
             self.asked = Some(revision);
             let hash = self.etcd.data_hash(&self.url, revision, PATIENCE).await?;
-            // One that was made just now covers less than those of the others.
+            // A hash computed on demand covers fewer revisions than the other members' hashes.
             ensure!(
                 hash.since < revision,
                 "etcd no longer has the hash of revision {revision}"
@@ -128,7 +128,7 @@ impl HashCheckWorker {
             sleep(CONFIRMATION).await;
         }
         let newest = self.data.borrow().hashes.last().map(|hash| hash.revision);
-        // The others may have been replaced since, or scaled away.
+        // Recheck a mismatch, because the other members may have been replaced or removed since.
         let differs = self.data.borrow().differs_at.is_some();
         if newest.is_some() && (newest != self.judged || differs) {
             self.compare(&own).await?;
@@ -136,7 +136,7 @@ impl HashCheckWorker {
         Ok(())
     }
 
-    /// The revision of the last compaction, if its hash is ready and has not been asked for.
+    /// The revision of the last compaction, if its hash is ready and has not been requested yet.
     async fn new_hash(&self) -> Result<Option<i64>> {
         let read = async || {
             anyhow::Ok(
@@ -153,7 +153,7 @@ impl HashCheckWorker {
         Ok(hashed(before, read().await?))
     }
 
-    /// Compares the hashes with those of the other voters, as far as their agents answer.
+    /// Compares the hashes with those of the other voters whose agents respond.
     async fn compare(&mut self, own: &StatusAnswer) -> Result<()> {
         let mut voters = self.etcd.listed_members(&self.url).await?;
         voters.retain(|member| !member.learner);
@@ -185,8 +185,8 @@ impl HashCheckWorker {
     }
 }
 
-/// The revision of the compaction `before`, if etcd will not hash its whole database for it, which blocks writes. That is so
-/// if the compaction has finished, or if a later one has begun: etcd then has the hash, or refuses at once.
+/// The revision of the compaction `before`, if etcd will not hash its whole database for it, which blocks writes. That
+/// holds if the compaction has finished, or if a later one has begun: etcd then has the hash, or refuses at once.
 fn hashed(before: LastCompaction, now: LastCompaction) -> Option<i64> {
     let is_ready = now.any_finished && (now.revision > before.revision || !now.running);
     before.revision.filter(|_| is_ready)
@@ -229,14 +229,14 @@ mod tests {
         }
     }
 
-    /// The verdict of a member with the hash 1, beside others with these.
+    /// The verdict for a member with hash 1, given the other members' hashes.
     fn differs(others: &[u32], voters: usize) -> Option<bool> {
         let others: Vec<_> = others.iter().map(|other| vec![hash(9, *other)]).collect();
         judge(&[hash(9, 1)], &others, voters, None).map(|verdict| verdict.differs)
     }
 
     #[test]
-    fn a_member_differs_if_most_others_have_the_same_or_nobody_has() {
+    fn a_member_differs_if_the_majority_disagrees_or_there_is_none() {
         assert_eq!(differs(&[1, 1], 3), Some(false));
         assert_eq!(differs(&[2, 2], 3), Some(true));
         assert_eq!(differs(&[1, 2], 3), Some(false), "the other one differs");
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn a_verdict_is_not_taken_back_by_an_older_hash_while_somebody_is_silent() {
+    fn an_older_hash_does_not_revert_a_verdict_while_an_agent_is_unresponsive() {
         let mine = [hash(5, 1), hash(9, 1)];
         let one = [vec![hash(5, 1), hash(9, 2)]];
         let older = Verdict {

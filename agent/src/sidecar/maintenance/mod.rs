@@ -101,7 +101,7 @@ impl Maintenance {
     /// The speed of the local disk, for the other agents.
     pub(crate) fn disk_report(&self) -> DiskReport {
         let mut report = self.slow_disk.report();
-        // A leader sends its data to every member that joins.
+        // A member with divergent data must not become the leader, which sends its data to every joiner.
         report.fast_fsync_micros.take_if(|_| self.data_differs_at().is_some());
         report
     }

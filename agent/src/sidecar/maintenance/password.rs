@@ -131,7 +131,7 @@ async fn settle(ctx: &Context, leads: bool, is_new: bool) -> Result<Option<Probl
     }
     let mut login = etcd.log_in(&url, &wanted).await?;
     if leads && matches!(login, Login::NotAsked) {
-        // Root may exist from an earlier time with authentication.
+        // Root may still exist from when authentication was last enabled.
         match etcd.change_password(&url, &wanted).await {
             Err(failure) if !failure.is_of_user() => return Err(failure),
             _ => etcd.enable_authentication(&url, &user, &wanted).await?,

@@ -1,4 +1,5 @@
-//! Finds the voters from which the leader receives nothing. That shows within 25 s, and to Kubernetes only after a minute.
+//! Finds the voters from which the leader receives nothing. This takes at most 25 s, whereas Kubernetes needs 1 min to
+//! notice.
 
 use std::time::Duration;
 
@@ -77,7 +78,8 @@ async fn work(url: String, mut voters: watch::Receiver<Vec<HexId>>, unreachable:
 struct Misses(Vec<(HexId, Option<f64>, u32)>);
 
 impl Misses {
-    /// A follower answers ten heartbeats a second. etcd's gauge of active peers stays up when a node dies silently.
+    /// Adds a reading. A live follower responds to 10 heartbeats per second. etcd's gauge of active peers is no use
+    /// here, because it stays up when a node dies silently.
     fn after(&self, voters: &[HexId], page: &MetricsPage) -> Self {
         let next = |id: &HexId| {
             let bytes = page.sum(RECEIVED, &format!("From=\"{:x}\"", id.0));
@@ -109,7 +111,7 @@ mod tests {
             assert_eq!(misses.at_least(PATIENCE), []);
             misses = misses.after(&voters, &page(7, reading));
         }
-        // The last one has never been heard.
+        // Nothing was ever received from the last voter.
         assert_eq!(misses.at_least(PATIENCE), [voters[0], voters[2]]);
         assert_eq!(misses.after(&voters, &page(8, 99)).at_least(PATIENCE), [voters[2]]);
     }

@@ -61,9 +61,9 @@ impl WalUpgrade {
 /// The marker to record, given the recorded one and the applied index.
 fn next(release: &EtcdVersion, noted: Option<u64>, applied: u64, snapshot: impl Fn() -> Option<u64>) -> Option<u64> {
     match noted {
-        // It has read all of its log.
+        // A running etcd 3.7 has already replayed its WAL.
         _ if release.is_since_3_7() => Some(ALL),
-        // Members of 3.5 may write in everybody's log.
+        // An etcd 3.5 member may still add entries to every member's WAL.
         _ if !release.is_since_3_6() || release.downgrade_target == Some(MinorVersion(3, 5)) => None,
         None => release.beyond_3_5().then_some(applied.max(1)),
         Some(ALL) => noted,
@@ -73,7 +73,7 @@ fn next(release: &EtcdVersion, noted: Option<u64>, applied: u64, snapshot: impl 
 
 async fn add_entries(etcd: Etcd, url: String, mut wish: watch::Receiver<bool>) {
     while wish.wait_for(|wish| *wish).await.is_ok() {
-        // A list of the alarms is an entry of the log, and changes nothing.
+        // Listing the alarms appends a Raft entry, and changes nothing.
         match etcd.alarms(&url).await {
             Ok(()) => sleep(PAUSE).await,
             Err(error) => {
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_log_is_renewed_by_a_snapshot_of_the_time_after_3_5() {
+    fn the_wal_is_upgraded_by_a_snapshot_after_the_last_3_5_entry() {
         let release = |version: &str, beyond_3_5: bool, downgrades: bool| EtcdVersion {
             version: version.into(),
             storage: beyond_3_5.then_some(MinorVersion(3, 6)),

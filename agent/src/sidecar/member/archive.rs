@@ -24,7 +24,7 @@ pub(crate) fn set_aside(
     };
     let result = how(opened(&mut member.volume)?, archiving);
     if result.is_err() {
-        // Opening it again finishes what was begun.
+        // Reopening the volume completes the interrupted archiving.
         member.volume = None;
     }
     Ok(result?)

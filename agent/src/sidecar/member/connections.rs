@@ -7,7 +7,7 @@ use muster_membership::Time;
 
 use crate::wording::one_line::one_line;
 
-/// How long a connection has to fail before it is named. A pod that starts takes less.
+/// How long a connection must fail before it is reported. A pod starts in less time.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// How long a failure counts without another attempt.
 const KEPT: Duration = Duration::from_secs(15);
@@ -49,7 +49,7 @@ impl FailedConnections {
         self.at.is_some_and(|at| now.since(at) < KEPT)
     }
 
-    /// Adds the lasting failures to a seat's message. A command stays at the end, from where people copy it.
+    /// Adds the persistent failures to a seat's message. A command stays at the end, where it is easy to copy.
     pub(crate) fn explain(&self, why: String, now: Time) -> String {
         let lasts = |it: &Failing| self.is_recent(now) && self.at >= Some(it.since.after(PATIENCE));
         let lasting = self.failing.iter().filter(|(_, it)| lasts(it)).take(MOST_NAMED);
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_connection_is_named_while_it_keeps_failing() {
+    fn a_connection_is_reported_while_it_keeps_failing() {
         let mut connections = FailedConnections::default();
         let mut after = |second: u64, error: Option<&str>| {
             let failure = error.map(|error| ("db-0 at 10.0.0.1:2379".to_owned(), error.to_owned()));

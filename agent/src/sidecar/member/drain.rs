@@ -14,15 +14,16 @@ use std::time::Duration;
 use muster_membership::timing::FRESHNESS;
 use muster_membership::{Phase, Time};
 
-/// The least time from an EndpointSlice update until the drain ends, for clients that connect too rarely to be noticed.
-/// kube-proxy may wait 1 s between two writes of its rules (`minSyncPeriod`), and the write takes time too.
+/// The minimum time from an EndpointSlice update until the drain completes, for clients that connect too rarely to be
+/// noticed. kube-proxy may wait 1 s between two writes of its rules (`minSyncPeriod`), and the write takes time too.
 const PROXY_LAG: Duration = Duration::from_millis(1_250);
 /// The time in which no more than [`PROBES`] connections may have arrived.
 const QUIET: Duration = Duration::from_secs(1);
 /// The connections that the kubelet's probes make in that time.
 const PROBES: usize = 2;
-/// Time that each higher seat gets to be shown as drained first. Kubernetes backs off for 1 s if a pod changes before
-/// the controller has seen its own last write of that slice (`endpointslice_controller.go`, `defaultSyncBackOff`).
+/// How long to wait for each higher seat to appear as drained first. Kubernetes backs off for 1 s if a pod changes
+/// before the controller has seen its own last write of that slice (`endpointslice_controller.go`,
+/// `defaultSyncBackOff`).
 const TIME_TO_DRAIN_FIRST: Duration = Duration::from_millis(300);
 /// The limit for all higher seats together, because the core waits 4 s for a drain.
 const LONGEST_TURN: Duration = Duration::from_secs(1);
@@ -82,11 +83,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pod_that_served_for_hours_is_not_drained_the_moment_it_ends() {
+    fn a_pod_that_served_for_hours_is_not_drained_as_soon_as_it_terminates() {
         let mut drain = DrainProgress::default();
         for (at, serves, done_at) in [
             (1_000, false, Some(2_250)),
-            // Nothing was due in between, so that the slices were not read.
+            // The agent was idle in between, so it did not read the slices.
             (3_600_000, false, Some(3_601_250)),
             (3_600_900, false, Some(3_601_250)),
             (3_600_950, true, None),
@@ -120,7 +121,7 @@ mod tests {
             (500, true, Phase::Leaving, 0, true),
             (600, false, Phase::Leaving, 0, false),
             (1_000, true, Phase::Leaving, 7, false),
-            // A pod that is only replaced: the others stay.
+            // A pod that is only being replaced does not wait, because the higher seats stay.
             (1_100, true, Phase::Voter, 7, true),
             (2_000, true, Phase::Leaving, 7, true),
         ] {

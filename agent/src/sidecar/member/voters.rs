@@ -56,7 +56,7 @@ impl VoterWatch {
         let (since, last) = self.watched.unwrap_or((first, now));
         let since = if now.since(last) > FRESHNESS { now } else { since };
         self.watched = Some((since, now));
-        // An etcd that has stood still shows old members first.
+        // After a stall, etcd first reports a stale member list.
         let reliable = now.since(since) >= TIME_TO_SETTLE;
         let known = |id: &MemberId| self.voters.contains(id) || self.learners.contains(id);
         let (learners, voters): (BTreeSet<_>, BTreeSet<_>) = {
@@ -98,7 +98,7 @@ mod tests {
         }
     }
 
-    /// Looks each second from `from` to `to`; true if one of the looks found a voter to wait for.
+    /// Polls once per second from `from` to `to`. Returns whether any poll found a voter to wait for.
     fn look(watch: &mut VoterWatch, from: u64, to: u64, list: &MemberList) -> bool {
         (from..to).filter(|at| watch.note(list, Time(at * 1_000))).count() > 0
     }
@@ -115,12 +115,12 @@ mod tests {
     }
 
     #[test]
-    fn in_a_cluster_that_was_watched_from_its_founding_on_nobody_is_waited_for() {
+    fn no_voter_is_waited_for_in_a_cluster_watched_since_bootstrap() {
         let (one, two) = (list(&[1], &[]), list(&[1, 2], &[]));
         for (founds, risky) in [(true, false), (false, true)] {
             let mut watch = VoterWatch::default();
             watch.note_start(true);
-            // The founding may have failed, and the seat may have joined another seat's cluster instead.
+            // The bootstrap may have failed, and the seat may have joined another seat's cluster instead.
             watch.note_start(founds);
             assert_eq!(look(&mut watch, 100, 105, &one), risky);
             assert_eq!(look(&mut watch, 105, 110, &two), risky);
@@ -128,11 +128,11 @@ mod tests {
     }
 
     #[test]
-    fn the_age_of_a_learner_is_not_known_after_looks_that_are_missing() {
+    fn the_age_of_a_learner_is_unknown_after_missed_polls() {
         let (one, learner, two) = (list(&[1], &[]), list(&[1], &[2]), list(&[1, 2], &[]));
         let mut watch = VoterWatch::default();
         look(&mut watch, 0, 30, &one);
-        // The etcd stood still for a minute, and shows first what it knew then.
+        // etcd stalled for 1 min, and first reports the list from before the stall.
         assert!(!look(&mut watch, 90, 91, &one));
         assert!(look(&mut watch, 91, 95, &two));
         let mut watch = VoterWatch::default();

@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn the_end_of_each_certificate_that_is_there_is_shown() {
+    fn the_validity_of_each_mounted_certificate_is_exported() {
         let dir = tempfile::tempdir().unwrap();
         let certificates = Certificates::of_folder("db.ns.svc", dir.path());
         let write = |certificate: Certificate, file: &str, years: &[i32]| {

@@ -50,7 +50,7 @@ impl JoinTimer {
 mod tests {
     use super::*;
 
-    /// Plays phases, one a second; returns the entries that were noted.
+    /// Records one phase per second, and returns the measured durations.
     fn played(phases: &[SeatPhase]) -> Vec<(JoinKind, u64)> {
         let mut way = JoinTimer::default();
         let noted = (0..)
@@ -73,13 +73,13 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_resumes_has_no_way_in() {
+    fn a_member_that_resumes_is_not_timed() {
         use SeatPhase::{Joining, Left, Voter, Waiting};
         assert_eq!(played(&[Waiting, Joining, Voter, Joining, Voter, Left]), []);
     }
 
     #[test]
-    fn a_learner_that_is_promoted_between_two_looks_has_joined() {
+    fn a_learner_that_is_promoted_between_two_polls_has_joined() {
         let mut way = JoinTimer::default();
         assert_eq!(way.note(SeatPhase::Joining, Time(0)), None);
         way.step_done(&Action::AddLearner);

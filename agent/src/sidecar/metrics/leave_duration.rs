@@ -14,7 +14,7 @@ impl LeaveTimer {
     /// Records the desired size and the members at `now`. Returns the duration for each member that has left since the
     /// last call.
     pub(super) fn note(&mut self, workload: Option<Workload>, list: Option<&MemberList>, now: Time) -> Vec<Duration> {
-        // Without any seat that is wanted a cluster hibernates, and nobody leaves.
+        // A cluster that is scaled to 0 hibernates, and no member leaves.
         let (Some(Workload::Wants(wanted)), Some(list)) = (workload, list) else {
             return vec![];
         };
@@ -54,7 +54,8 @@ mod tests {
         }
     }
 
-    /// Plays looks, one a second: seats that are wanted, and seats that are members. Returns the seconds that leaving took.
+    /// Runs one poll per second, each with the desired size and the seats that are members. Returns the leave durations
+    /// in seconds.
     fn played(looks: &[(u32, &[u32])]) -> Vec<u64> {
         let mut leave_timer = LeaveTimer::default();
         let noted = (0..).zip(looks).flat_map(|(second, (wanted, seats))| {
@@ -65,13 +66,13 @@ mod tests {
     }
 
     #[test]
-    fn leaving_takes_from_the_new_size_to_the_end_of_the_membership() {
+    fn leaving_is_timed_from_the_scale_down_to_the_removal() {
         let all: &[u32] = &[0, 1, 2];
         assert_eq!(played(&[(3, all), (1, all), (1, all), (1, &[0, 1]), (1, &[0])]), [2, 3]);
     }
 
     #[test]
-    fn nobody_leaves_whose_seat_is_wanted_again_or_lost_its_volume() {
+    fn a_reverted_scale_down_a_lost_volume_and_hibernation_are_not_timed() {
         let all: &[u32] = &[0, 1, 2];
         assert_eq!(played(&[(3, all), (2, all), (3, all), (3, &[0, 1])]), [0; 0]);
         assert_eq!(played(&[(3, all), (0, all), (0, all)]), [0; 0]);

@@ -31,7 +31,8 @@ pub(crate) fn kind(step: &Action, event: Option<Reason>, own: Option<MemberId>) 
 }
 
 impl MembershipChange {
-    /// Labels a change with its outcome. `None` if no request was sent to etcd.
+    /// Labels a change with its outcome. `None` if the error is not a [`Failure`], which means that it is local to the
+    /// agent.
     pub(super) fn with(change: &'static str, outcome: &anyhow::Result<()>) -> Option<Self> {
         let result = match outcome {
             Ok(()) => "ok",
@@ -49,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_removal_is_told_by_whose_member_it_is() {
+    fn a_removal_is_labelled_by_its_member_and_event() {
         let step = Action::Remove { member: MemberId(7) };
         assert_eq!(kind(&step, None, Some(MemberId(7))), Some("leave"));
         assert_eq!(
@@ -62,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_that_etcd_was_not_asked_for_does_not_count() {
+    fn a_local_error_is_not_counted_as_a_change() {
         let result = |outcome| MembershipChange::with("add", &outcome).map(|change| change.result);
         assert_eq!(result(Ok(())), Some("ok"));
         assert_eq!(result(Err(Failure::Refused("no".into()).into())), Some("refused"));

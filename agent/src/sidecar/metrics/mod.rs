@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_present_phase_and_reason_are_shown() {
+    fn only_the_current_phase_and_reason_are_exported() {
         let (mut metrics, registry) = AgentMetrics::registered(&config());
         let seat = |registry: &Registry| lines(registry, "muster_agent_seat");
         assert!(seat(&registry).is_empty());
@@ -330,7 +330,7 @@ mod tests {
         assert_eq!(waited, [line("ApiServerSilent", 3), line("NoMemberAnswers", 4)]);
     }
 
-    /// Alerts, dashboards and other people's rules rely on the names.
+    /// Alerts, dashboards and users' own rules rely on the names.
     #[test]
     fn the_exported_names_are_those_that_the_alerts_are_checked_against() {
         let tls = tempfile::tempdir().unwrap();

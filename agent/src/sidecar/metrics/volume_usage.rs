@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn a_volume_that_cannot_be_measured_has_no_numbers() {
+    fn a_volume_that_cannot_be_measured_exports_nothing() {
         assert_eq!(text("/nonexistent".into()), "# EOF\n");
     }
 }

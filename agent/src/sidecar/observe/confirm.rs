@@ -19,7 +19,7 @@ impl Observer {
         if member.confirmed.as_ref() == Some(&question) {
             return;
         }
-        // Not one of the pending requests: an answer to an earlier request may be older than the question.
+        // Bypass the pending requests, whose responses may predate the operator's request.
         match self
             .ctx
             .etcd

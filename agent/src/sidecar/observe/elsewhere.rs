@@ -27,7 +27,7 @@ pub(super) struct ElsewhereAnswers {
     releases: Vec<String>,
     /// The size and the quota of their databases.
     usages: Vec<DatabaseUsage>,
-    /// Whether a member gave no Status, for another cause than the agents' user.
+    /// Whether a Status request failed with anything but an auth error.
     incomplete: bool,
 }
 
@@ -132,7 +132,8 @@ impl ElsewhereAnswers {
     }
 }
 
-/// The release that seats can run beside `there`: the same, if it is supported, or the oldest of its minor version.
+/// The version that seats can run alongside `there`: the same if it is supported, or else the oldest supported patch
+/// release of its minor version.
 fn fitting(there: &str) -> Option<Version> {
     let there: Version = there.parse().ok()?;
     let oldest = MINIMUM.max(there);
@@ -144,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_seats_can_run_the_release_there_or_a_supported_one_like_it() {
+    fn the_seats_can_run_the_external_version_or_a_supported_patch_release() {
         let fits = |there| fitting(there).map(|release| release.to_string());
         assert_eq!(fits("3.6.4").as_deref(), Some("3.6.4"));
         assert_eq!(fits("3.5.3").as_deref(), Some("3.5.11"));
@@ -152,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn only_another_minor_version_is_a_gap_and_a_nameless_image_has_none() {
+    fn only_another_minor_version_is_a_gap_and_an_untagged_image_has_none() {
         let answers = |releases: &[&str]| ElsewhereAnswers {
             releases: releases.iter().map(|&release| release.to_owned()).collect(),
             ..ElsewhereAnswers::default()

@@ -1,4 +1,4 @@
-//! The etcds: the local one every time, the member list and the other seats when the core needs them.
+//! Polls etcd: the local member in every iteration, and the member list and the other seats when the core needs them.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -19,34 +19,34 @@ use crate::kubernetes::PeerAddress;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::voters::settled_since;
 
-/// The local etcd's answers.
+/// The local etcd's responses.
 struct LocalEtcd {
     status: Option<Result<LocalStatus, Unread>>,
-    /// Its words on the ports that do not serve clients, if it gave no status.
+    /// The responses from its metrics and peer ports, if Status failed.
     stored: Option<Stored>,
 }
 
 /// The local etcd as a client sees it.
 struct LocalStatus {
-    /// The moment at which the status was asked for.
+    /// When the Status was requested.
     sent: Instant,
     status: EtcdStatus,
     release: EtcdVersion,
     usage: DatabaseUsage,
-    /// Its own member list, unless it is a learner or did not answer.
+    /// Its local member list, unless it is a learner or did not respond.
     members: Option<MemberList>,
 }
 
-/// The local etcd while it serves no clients: it catches up, or has found no leader since it started.
+/// The state of a local etcd that serves no clients, because it is catching up or has had no leader since it started.
 struct Stored {
-    /// True if it knows no leader, if it says so.
+    /// Whether it has no leader; `None` if it did not respond.
     no_leader: Option<bool>,
-    /// The list on its disk, while it knows no leader.
+    /// Its stored member list, while it has no leader.
     list: Option<MemberList>,
 }
 
 impl Observer {
-    /// Asks the etcds, and notes the answers. `list` asks for a fenced list, preferably of the cluster in it.
+    /// Polls the members and records their responses. `list` requests a fenced list, preferably from the given cluster.
     pub(super) async fn look_at_etcd(
         &mut self,
         member: &mut LocalMember,
@@ -73,7 +73,7 @@ impl Observer {
         let before = view(&member.observed);
         let no_leader = self.note_local(member, at, local);
         note_view(&mut member.observed, &before, at);
-        // Without the EndpointSlices the pods are not known: answers by name say nothing about the seats.
+        // Without the EndpointSlices the pods are unknown, and responses from DNS names prove nothing about the seats.
         if let Some(found) = others.filter(|_| member.addresses.is_some()) {
             note_others(member, at, found.values());
             let peers = found.into_iter().map(|(seat, other)| (seat, other.peer)).collect();
@@ -82,7 +82,7 @@ impl Observer {
         match members {
             Some(Ok((sent, found))) => {
                 let sent = self.ctx.time(sent);
-                // A late answer may be older than one of another endpoint.
+                // A late response may be older than the list from another endpoint.
                 if member
                     .observed
                     .list
@@ -125,7 +125,7 @@ impl Observer {
             })
         });
         match status.await {
-            // Its other ports are slow to answer, too, and a joiner has no outage to tell of.
+            // Skip this for a new learner: its other ports are slow too, and it has no outage to report.
             Some(Err(cause)) if !member.observed.is_new_learner(self.ctx.now()) => LocalEtcd {
                 status: Some(Err(cause)),
                 stored: Some(self.ask_stored(member).await),
@@ -170,7 +170,7 @@ impl Observer {
         Some(first_list(sent, expected).await)
     }
 
-    /// Notes the local etcd's answers; returns whether it knows no leader, if it did not answer as a client sees it.
+    /// Records the local etcd's responses. If Status failed, returns whether its health endpoint reports no leader.
     fn note_local(&self, member: &mut LocalMember, at: Time, local: LocalEtcd) -> Option<bool> {
         match local.status {
             Some(Ok(seen)) => {
@@ -207,7 +207,7 @@ impl Observer {
             Some(false) => None,
             None => member.observed.leaderless_since,
         };
-        // A learner may have received next to nothing.
+        // A learner may have almost no data, so it reports no outage.
         let learns = member.volume.as_ref().is_none_or(|volume| volume.identity().learner);
         match member.observed.leaderless_since.filter(|_| !learns) {
             Some(_) => {
@@ -221,12 +221,13 @@ impl Observer {
     }
 }
 
-/// The name of a time without a leader.
+/// Generates an ID for a period without a leader.
 fn outage(pod: &str) -> String {
     format!("{pod}-{:08x}", rand::random::<u32>())
 }
 
-/// The first fenced list of the expected cluster, or else of any; without one, a refusal that says most.
+/// Returns the first fenced list from the expected cluster, or else one from any cluster. If there is none, the error
+/// is a refusal if possible, which is more informative than a timeout.
 async fn first_list<F>(sent: FuturesUnordered<F>, expected: Option<ClusterId>) -> Result<(Instant, MemberList), Unread>
 where
     F: Future<Output = Result<(Instant, MemberList), Failure>>,
@@ -246,7 +247,7 @@ where
             }
         }
     }
-    // In an order of their own, so that the sentence does not depend on which endpoint answers first.
+    // Choose by sort order, so that the message does not depend on which endpoint responds first.
     let cause = refusals.into_iter().min().map_or(Unread::Silent, Unread::Refused);
     other.ok_or(cause)
 }

@@ -1,4 +1,4 @@
-//! Starts of etcd that failed, one after the other.
+//! Counts consecutive failed starts of etcd.
 
 use muster_membership::{FailedStarts, Time};
 use rustix::process::Signal;
@@ -10,7 +10,7 @@ use crate::socket::protocol::Exit;
 use crate::socket::server::LauncherState;
 
 impl Observer {
-    /// Counts the run of etcd that ended since the last look, unless it served or was meant to end.
+    /// Counts an etcd exit since the last poll as a failed start, unless etcd had served or the pod is terminating.
     pub(super) fn count_failed_start(&mut self, member: &mut LocalMember, state: &LauncherState) {
         let known = std::mem::replace(&mut self.exits_seen, state.exits);
         let Some(exit) = state.last_exit.as_ref().filter(|_| state.exits != known) else {
@@ -27,14 +27,14 @@ impl Observer {
     }
 }
 
-/// Forgets failed starts once etcd has answered.
+/// Resets the failed starts once etcd has responded.
 pub(super) fn forget_failed_starts(member: &mut LocalMember) {
     if member.observed.local.seen.is_some() {
         member.observed.failed_starts = None;
     }
 }
 
-/// The failed starts after one more end of etcd.
+/// Updates the failed starts for another exit. A different error restarts the count.
 fn after(before: Option<FailedStarts>, exit: &Exit, now: Time) -> Option<FailedStarts> {
     let words = words(exit)?;
     let count = before
@@ -47,7 +47,7 @@ fn after(before: Option<FailedStarts>, exit: &Exit, now: Time) -> Option<FailedS
     })
 }
 
-/// The cause of an end that is a failure.
+/// The error message for an exit; `None` if it was not a failure.
 fn words(exit: &Exit) -> Option<String> {
     const TERM: i32 = Signal::TERM.as_raw();
     const KILL: i32 = Signal::KILL.as_raw();
@@ -58,7 +58,7 @@ fn words(exit: &Exit) -> Option<String> {
         (Some(code), _) => format!("it exited with code {code}"),
         (None, None) => "it cannot be executed".to_owned(),
     };
-    // Whoever was killed did not know.
+    // A process that was killed by a signal did not log the cause.
     let said = exit_reason(exit.first_line.as_deref(), &exit.stderr).filter(|_| exit.signal.is_none());
     Some(said.unwrap_or(how))
 }
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_failures_are_counted_and_another_one_begins_anew() {
+    fn identical_failures_are_counted_and_a_different_one_resets_the_count() {
         let wrong = exit(Some(2), None, "flag provided but not defined: -x");
         let once = after(None, &wrong, Time(1));
         let twice = after(once, &wrong, Time(2)).unwrap();
@@ -90,14 +90,14 @@ mod tests {
     }
 
     #[test]
-    fn an_end_that_was_meant_is_no_failure() {
+    fn an_intended_exit_is_not_a_failure() {
         for meant in [exit(Some(0), None, "bye"), exit(None, Some(15), "bye")] {
             assert_eq!(after(None, &meant, Time(1)), None);
         }
     }
 
     #[test]
-    fn a_killed_etcd_is_told_as_such_and_not_by_its_last_line() {
+    fn a_killed_etcd_is_reported_as_killed_and_not_by_its_last_line() {
         let words = words(&exit(None, Some(9), "all is well")).unwrap();
         assert!(words.contains("memory limit"), "{words}");
     }

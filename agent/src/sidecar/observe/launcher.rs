@@ -20,20 +20,20 @@ impl Observer {
         let before = std::mem::replace(&mut member.observed.launcher, next);
         member.observed.lacks_etcdutl = state.missing.iter().any(|name| name == ETCDUTL);
         self.count_failed_start(member, &state);
-        // An agent that was restarted does not know that it had begun to leave.
+        // A restarted agent does not remember that it had begun to leave.
         member.memory.ended_to_leave |= state.ended;
         let had_lock = matches!(before, Launcher::Running | Launcher::AwaitingPlan { .. });
         if !had_lock && matches!(member.observed.launcher, Launcher::AwaitingPlan { .. }) {
-            // Another pod may have had the volume, and changed what is noted on it.
+            // Another pod may have held the volume and changed its identity file.
             member.volume = None;
             self.look_at_volume(member);
             if member.observed.disk.rollback.held {
-                // Only a record that is newer than the note can release the volume.
+                // Only a birth record that is read after the hold can release the volume.
                 member.observed.birth = Reading::default();
             }
         }
         if before == Launcher::Running && member.observed.launcher != Launcher::Running {
-            // What was read from the etcd that ended says nothing about the one to come.
+            // Readings from the exited etcd do not apply to the next process.
             member.observed.local = Reading::default();
             (member.observed.local_list, member.observed.local_list_index) = (None, None);
             member.confirmed = None;
@@ -50,7 +50,7 @@ impl Observer {
         member.observed.container_ends = member.observed.hook_waits || asked || self.pod_terminating;
     }
 
-    /// True if etcd could not open data that it opened before, with the same image and settings.
+    /// Whether etcd reported corrupt data that it had opened before with the same image and options.
     fn says_corrupt(&self, member: &LocalMember, exit: &Exit) -> bool {
         let known = exit.stderr.iter().any(|line| tells_of_corruption(line));
         let good = member.volume.as_ref().and_then(|v| v.identity().last_good.clone());
@@ -58,7 +58,7 @@ impl Observer {
     }
 }
 
-/// The launcher as the core sees it; `corrupt` judges the end of an etcd.
+/// Converts the launcher's state for the core. `corrupt` decides whether an exit was due to corruption.
 fn launcher(state: &LauncherState, corrupt: impl Fn(&Exit) -> bool) -> Launcher {
     match (state.connected, &state.phase, &state.lock) {
         (false, ..) | (true, LauncherPhase::Unknown, _) => Launcher::Absent,

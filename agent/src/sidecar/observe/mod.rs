@@ -38,19 +38,20 @@ use crate::kubernetes::Slices;
 use crate::net::secure_get::KeptConnections;
 use crate::socket::protocol::LaunchId;
 
-/// Time that one etcd or agent gets to answer. An etcd's answer may come later: it counts at the next look.
+/// How long to wait for one etcd or agent. A later response from etcd is used in the next poll.
 const PEER_TIMEOUT: Duration = Duration::from_millis(1_000);
-/// Time that a linearizable read and the list after it get.
+/// The timeout for a linearizable read and the member list that follows it.
 pub(super) const FENCE_TIMEOUT: Duration = Duration::from_millis(1_750);
-/// Time that each port of the local etcd gets that answers without a quorum, when none came as a client sees it.
+/// The timeout for each of the local etcd's metrics and peer ports. They work without a quorum, and are read if Status
+/// fails.
 const STORED_TIMEOUT: Duration = Duration::from_millis(400);
-/// Time that the API server gets to answer.
+/// The timeout for API server reads.
 const API_TIMEOUT: Duration = Duration::from_millis(2_200);
-/// Time that the etcds and agents get together, which are asked after the API server.
+/// The total timeout for reading all members and agents, which follows the API server reads.
 const ETCD_TIMEOUT: Duration = Duration::from_millis(1_800);
-// The core's limit for a look: an answer that took longer would be asked for again, without end.
+// A poll must fit within the core's limit, or the core would request the same reads again forever.
 const _: () = assert!(API_TIMEOUT.as_millis() + ETCD_TIMEOUT.as_millis() <= READ_TIMEOUT.as_millis());
-// The local etcd's ports are asked one after the other.
+// The local etcd's ports are read sequentially.
 const _: () = assert!(PEER_TIMEOUT.as_millis() + 2 * STORED_TIMEOUT.as_millis() <= ETCD_TIMEOUT.as_millis());
 const _: () = assert!(PEER_TIMEOUT.as_millis() + LIST_TIMEOUT.as_millis() <= ETCD_TIMEOUT.as_millis());
 const _: () = assert!(FENCE_TIMEOUT.as_millis() <= ETCD_TIMEOUT.as_millis());
@@ -101,7 +102,7 @@ impl Observer {
         member.hooks.retain(|hook| !hook.is_gone());
         member.observed.hook_waits = !member.hooks.is_empty();
         self.look_at_launcher(member);
-        // Two changes at once may look like none.
+        // Two changes between polls can cancel out, so comparing values is not enough.
         let changed = self.hint.has_changed().unwrap_or(false);
         let hint = *self.hint.borrow_and_update();
         note_hint(&mut member.observed, hint, changed);
@@ -114,7 +115,7 @@ impl Observer {
         let peers = needs.contains(&Need::Peers);
         self.look_at_api_server(member, at, needs, list.is_some()).await;
         if self.awaits_adoption(member) {
-            // At once, now that the record is known: the core would refuse the volume meanwhile.
+            // Adopt as soon as the birth record is known, or the core would refuse the volume in the meantime.
             self.look_at_volume(member);
         }
         member.observed.retires = self.ctx.workload.retires();
@@ -132,7 +133,7 @@ impl Observer {
         member.observed.drained = member.drain.done_at().is_some_and(|done| done <= now);
     }
 
-    /// Notes at which of its listeners the operator wants this member to be reached.
+    /// Records the peer URL of the listener that the operator has selected for this member.
     fn note_own_url(&self, member: &mut LocalMember) {
         let listeners = self.ctx.config.certificates.transport().listeners();
         let named = self.ctx.workload.peer_listener();
@@ -140,7 +141,7 @@ impl Observer {
         member.observed.listed_at = named.map(|listener| self.ctx.peer_url(listener));
     }
 
-    /// Reads what `needs` names, all at the same time. For a member list, addresses are read if they are old.
+    /// Reads everything in `needs` concurrently. A member list also requires the addresses, if they are stale.
     async fn look_at_api_server(&mut self, member: &mut LocalMember, at: Time, needs: &BTreeSet<Need>, list: bool) {
         let stale = member
             .addresses
@@ -148,7 +149,7 @@ impl Observer {
             .is_none_or(|(read, _)| at.since(*read) > FRESHNESS);
         let wants = |need| needs.contains(&need);
         let addresses = wants(Need::Peers) || (list && stale);
-        // It names the members that run elsewhere, whom nothing else does.
+        // Only the birth record has the addresses of external members.
         let birth = wants(Need::Birth) || (addresses && member.observed.birth.seen.is_none());
         let (workload, birth, status, published, slices) = tokio::join!(
             read_if(
@@ -158,7 +159,7 @@ impl Observer {
                 self.ctx.workload.read_with_order()
             ),
             read_if(birth, "birth record", API_TIMEOUT, self.ctx.birth.read()),
-            // The StatefulSet says whether there is an EtcdCluster at all.
+            // The StatefulSet shows whether an EtcdCluster exists.
             read_if(wants(Need::StatusCluster), "EtcdCluster", API_TIMEOUT, async {
                 self.ctx.workload.read().await?;
                 self.ctx.workload.status_cluster().await
@@ -177,7 +178,7 @@ impl Observer {
         merge_reading(&mut member.observed.workload, at, workload);
         merge_reading(&mut member.observed.birth, at, birth);
         if let Some(record) = member.observed.known_record() {
-            // They stay known when the record is lost.
+            // The URLs are kept even if the birth record is later lost.
             self.ctx.etcd.know_elsewhere(&record.joins);
         }
         merge_reading(&mut member.observed.status_cluster, at, status);
@@ -192,7 +193,7 @@ impl Observer {
             Ok(slices) => {
                 member.observed.endpoint = Reading::saw(at, slices.own);
                 member.drain.note_slices(slices.own_serves, slices.higher_serving, at);
-                // An agent that was restarted after its hook had its answer does not know of the hook.
+                // An agent that restarted after releasing the preStop hook does not remember the hook.
                 self.pod_terminating |= slices.own_ends;
                 member.observed.container_ends |= self.pod_terminating;
                 let peers = slices.peers.values().map(|address| self.ctx.client_url(address));
@@ -210,7 +211,7 @@ impl Observer {
     }
 }
 
-/// Notes since when the local etcd has shown the same members and the same leader; `before` is what it showed.
+/// Records the time if the local etcd's member list or leader differs from `before`.
 fn note_view(observed: &mut Observed, before: &View, at: Time) {
     let (leader, members) = before;
     if *leader != leader_shown(observed) || *members != observed.local_list {
@@ -218,7 +219,7 @@ fn note_view(observed: &mut Observed, before: &View, at: Time) {
     }
 }
 
-/// The members and the leader as the local etcd showed them last.
+/// The leader and the member list that the local etcd last reported.
 fn view(observed: &Observed) -> View {
     (leader_shown(observed), observed.local_list.clone())
 }
@@ -227,7 +228,7 @@ fn leader_shown(observed: &Observed) -> Option<MemberId> {
     observed.local.seen.as_ref().and_then(|(_, status)| status.leader)
 }
 
-/// Notes what the watch says of the StatefulSet. A read from before a change is old, however fresh it is.
+/// Records the StatefulSet from the watch. A change invalidates the last read, however recent.
 fn note_hint(observed: &mut Observed, hint: Option<Workload>, changed: bool) {
     if changed || observed.hint != hint {
         observed.hint = hint;
@@ -246,7 +247,7 @@ mod tests {
     use super::{note_hint, note_view, view};
 
     #[test]
-    fn a_change_that_the_watch_tells_makes_the_last_read_old() {
+    fn a_watch_event_invalidates_the_last_read() {
         let me = Me {
             seat: Seat(4),
             name: "c-4".into(),
@@ -261,14 +262,14 @@ mod tests {
         assert_eq!(observed.workload.fresh(Time(20)), Some(&five));
         note_hint(&mut observed, Some(Workload::Wants(Wanted(3))), true);
         assert_eq!(observed.workload, Reading::default());
-        // Away and back, between two looks.
+        // The size changed and changed back between two polls.
         observed.workload = Reading::saw(Time(30), Workload::Wants(Wanted(1)));
         note_hint(&mut observed, Some(Workload::Wants(Wanted(3))), true);
         assert_eq!(observed.workload, Reading::default());
     }
 
     #[test]
-    fn a_change_of_members_or_leader_is_noted_and_an_answer_like_the_last_is_not() {
+    fn only_a_change_of_members_or_leader_is_recorded() {
         let me = Me {
             seat: Seat(1),
             name: "c-1".into(),

@@ -1,4 +1,4 @@
-//! The comparison of the seats' limits with those of a cluster that they are to join.
+//! Compares the seats' limits with those of the cluster that is being migrated.
 //!
 //! A member whose database exceeds its own quota raises `NOSPACE` for all members. Request limits are checked only by the
 //! member that a client talks to, so lower ones would refuse clients as they move to the seats.
@@ -11,7 +11,7 @@ use muster_membership::LimitGap;
 
 use crate::etcd::{DatabaseUsage, Etcd, Failure};
 
-/// Time for which the result of the probes is kept.
+/// How long the probe results are cached.
 const KEPT: Duration = Duration::from_secs(30);
 
 /// The result of the last probes for request limits.
@@ -58,8 +58,8 @@ async fn probe(etcd: &Etcd, url: &str, options: &[String]) -> Result<Option<Limi
     Ok(larger.then(|| gap(REQUEST_BYTES)))
 }
 
-/// Returns the quota that the seats need, if `options` give them less: that of the old members. etcd 3.5 does not report
-/// its quota, so there it is the size of the database and a quarter.
+/// Returns the quota that the seats need, if `options` give them less: that of the old members. etcd 3.5 does not
+/// report its quota, so there it is the database size plus 25%.
 pub(super) fn quota_gap(old: &[DatabaseUsage], options: &[String]) -> Option<LimitGap> {
     let needs = |usage: &DatabaseUsage| {
         usage
@@ -70,7 +70,7 @@ pub(super) fn quota_gap(old: &[DatabaseUsage], options: &[String]) -> Option<Lim
     (here < needed).then_some(LimitGap {
         flag: QUOTA.flag,
         here,
-        // A quota of none is written as a negative number.
+        // A negative quota means unlimited.
         needed: Some(i64::try_from(needed).unwrap_or(-1)),
     })
 }
@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_seats_need_the_old_quota_or_room_above_the_old_database() {
+    fn the_seats_need_the_old_quota_or_headroom_above_the_old_database() {
         let needed = |size, quota, here: &str| {
             let old = DatabaseUsage {
                 size,

@@ -1,4 +1,4 @@
-//! The agents' access to a cluster that they are to join, which may have authentication enabled.
+//! Ensures the agents' access to the cluster that is being migrated, which may have authentication enabled.
 //!
 //! Agents authenticate by their certificate, so the old cluster needs their user before the first seat joins. With
 //! `spec.auth.enabled` they create it as root. They then also check the root password even if the user exists, because
@@ -13,7 +13,7 @@ use super::unread::Cause;
 use crate::etcd::authentication::{Access, Login, let_agents_in};
 use crate::etcd::{Etcd, Failure};
 
-/// Time for which a result is kept. A check writes to the old cluster's log, and a login costs it 0.1 s.
+/// How long a result is cached. A check appends to the old cluster's Raft log, and a login costs it 0.1 s.
 const KEPT: Duration = Duration::from_secs(5);
 
 /// What the agents present to the old cluster.
@@ -104,7 +104,7 @@ impl OldUsers {
 async fn check(etcd: &Etcd, urls: &[String], credentials: &Credentials) -> Outcome {
     let answers = join_all(urls.iter().map(|url| etcd.access(url))).await;
     let mut denied = None;
-    // All members first: a user is of no use while one of them ignores certificates.
+    // Check all members first, because a user is useless while any of them ignores certificates.
     for (url, access) in urls.iter().zip(answers) {
         match access.map_err(|failure| (url.clone(), failure.into()))? {
             Access::Full => {}
@@ -153,7 +153,7 @@ mod tests {
     const NONE: Option<&str> = Some("auth: authentication failed, password was given for no password user");
     const OFF: Option<&str> = Some("etcdserver: authentication is not enabled");
 
-    /// A member that refuses the agents' certificate and root's login with these words, if any.
+    /// A member that refuses the agents' certificate and root's login with these error messages, if any.
     async fn member(agents: Option<&'static str>, root: Option<&'static str>) -> MockEtcd {
         MockEtcd::start(move |path| {
             let refusal = match path.rsplit('/').next() {
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_kept_result_does_not_cover_a_password_that_was_not_checked() {
+    async fn a_cached_result_does_not_cover_a_password_that_was_not_checked() {
         let (member, etcd) = (member(None, OTHER).await, Etcd::default());
         let (mut old, urls) = (OldUsers::default(), [member.url()]);
         assert!(old.admit(&etcd, &urls, credentials(None)).await.is_ok());

@@ -24,22 +24,22 @@ use crate::pod::config::Config;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::voters::settled_since;
 
-/// Time that an etcd gets to answer after its agent has said that it is starting.
+/// How much longer to wait for etcd once its agent has reported that it is starting as a learner.
 const STARTING_TIMEOUT: Duration = Duration::from_millis(10);
 
 /// Another seat, including what the core does not need to know.
 #[derive(Debug, Default)]
 pub(super) struct OtherSeat {
     pub(super) peer: Peer,
-    /// Bytes of its etcd's database, if that answered.
+    /// The size of its database in bytes; 0 if etcd did not respond.
     database: u64,
-    /// True if its member's log has nothing of etcd 3.5; none if it has no member, or does not say.
+    /// Whether its WAL is free of etcd 3.5 entries; `None` if it has no member, or does not report this.
     wal_upgraded: Option<bool>,
-    /// True if its agent responded, and cannot derive a token key from the cluster ID.
+    /// Whether its agent responded, and cannot derive a token key from the cluster ID.
     lacks_token_keys: bool,
     /// The version of its member, if it has one.
     version: Option<MinorVersion>,
-    /// The cluster and its voters, if the seat's agent says that none of them is new.
+    /// The cluster and its voters, if the seat's agent reports that none of them is new.
     settled: Option<(ClusterId, BTreeSet<MemberId>)>,
     /// The address and the error of each request that failed.
     failures: Vec<(String, String)>,
@@ -143,7 +143,8 @@ impl Observer {
             .collect()
     }
 
-    /// Asks a seat's etcd and its agent at the same time. A learner that starts would hold up every look of every other seat.
+    /// Queries a seat's etcd and agent concurrently. Does not wait for a starting learner, which would delay every poll
+    /// of every other seat.
     async fn ask_both(
         &self,
         url: &str,
@@ -169,8 +170,8 @@ impl Observer {
     }
 }
 
-/// The revisions that another seat shows. Agents of earlier releases report none of their member's, so its etcd counts too, if
-/// it is of the cluster that the agent names: addresses are reused.
+/// The revisions that another seat reports. Agents of earlier releases do not report their member's, so etcd's own
+/// counts too. Addresses are reused, so etcd must belong to the cluster that the agent reports.
 fn revisions(report: &StatusReport, etcd: Option<&StatusAnswer>) -> impl Iterator<Item = u64> + use<> {
     let cluster = report.cluster_id.map(|id| ClusterId(id.0));
     let etcd = etcd.filter(|etcd| Some(etcd.status.identity.cluster) == cluster);
@@ -192,7 +193,7 @@ pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl I
     member.peer_wals_upgraded = logs.peek().is_some() && logs.all(|renewed| renewed);
     member.peer_lacks_token_keys = others.clone().any(|other| other.lacks_token_keys);
     member.oldest_version = others.clone().filter_map(|other| other.version).min();
-    // An agent has not watched the others for long when its own member gets its vote.
+    // A newly promoted member's agent has not watched the voters for long, so it relies on an agent that has.
     let Some(list) = &member.observed.local_list else {
         return;
     };
@@ -205,7 +206,8 @@ pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl I
     }
 }
 
-/// True of a seat whose etcd is being started as a learner. A voter is always waited for: its silence may allow a step.
+/// Whether the seat's etcd is starting as a learner. A voter always gets the full timeout, because its failure to
+/// respond may permit an action.
 fn starts_as_learner(report: &StatusReport) -> bool {
     report.phase == SeatPhase::Joining && report.join_attempts > 0
 }
@@ -222,13 +224,13 @@ pub(crate) async fn read_report(
 ) -> anyhow::Result<StatusReport> {
     let (plain, secure) = (format!("{host}:{AGENT_PORT}"), format!("{host}:{REPORT_PORT}"));
     let over_tls = connections.get(&config.certificates, &secure, "/status", within);
-    // Kept too, because a draining pod would take each new connection for a client's.
+    // Reuse this connection too, because a draining pod would mistake each new one for a client.
     let none = Certificates::default();
     let in_plain_text = connections.get(&none, &plain, "/status", within);
     let answer = match config.certificates.transport() {
         Transport::Plain => in_plain_text.await?,
         Transport::Tls => over_tls.await?,
-        // Both are asked at once: one that does not answer must not use up the other's time.
+        // Try both concurrently, so that an unresponsive port cannot use up the other's time.
         Transport::Both => {
             let (secure, plain) = tokio::join!(over_tls, in_plain_text);
             secure.or(plain)?
@@ -241,7 +243,7 @@ pub(crate) async fn read_report(
 /// Reads the report of the agent of `seat`, whose pod the EndpointSlices have at `address`.
 ///
 /// # Errors
-/// Those of [`read_report`], or the report is of another pod.
+/// Those of [`read_report`], or the report is from another pod.
 async fn fetch_report(
     connections: &KeptConnections,
     config: &Config,
@@ -268,14 +270,14 @@ async fn fetch_report(
     Ok(report)
 }
 
-/// The cluster and the voters of a report that says that none of them is new.
+/// The cluster and its voters, if the report shows that none of them is new.
 fn settled(report: &StatusReport) -> Option<(ClusterId, BTreeSet<MemberId>)> {
     let voters: BTreeSet<_> = report.settled_voters.iter().map(|id| MemberId(id.0)).collect();
     let cluster = ClusterId(report.cluster_id?.0);
     (!voters.is_empty()).then_some((cluster, voters))
 }
 
-/// True if the report is of this cluster's pod of `seat`: another pod may have its address by now.
+/// Whether the report is from this cluster's pod for `seat`. Another pod may have reused the address.
 fn is_of(report: &StatusReport, config: &Config, seat: Seat, address: &PeerAddress) -> bool {
     // An agent of format version 1 does not name its namespace.
     let namespace = report.namespace.as_ref().is_none_or(|name| *name == config.namespace);
@@ -333,7 +335,7 @@ mod tests {
         }
     }
 
-    /// True if `report` counts, given by an agent at the address that the EndpointSlices have for seat 1.
+    /// Whether `report` is accepted from an agent at the EndpointSlice address of seat 1.
     async fn counted(listener: &TcpListener, uid: Option<&str>, report: &impl Serialize) -> bool {
         let body = serde_json::to_string(report).unwrap();
         let address = PeerAddress {
@@ -356,8 +358,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_the_report_of_the_pod_that_is_meant_counts() {
-        // An address of the loopback network that nothing else uses.
+    async fn only_the_report_of_the_expected_pod_is_accepted() {
+        // A loopback address that no other test uses.
         let listener = TcpListener::bind(("127.0.82.1", AGENT_PORT)).await.unwrap();
         assert!(counted(&listener, Some("u"), &report()).await);
         let earlier = StatusReport {

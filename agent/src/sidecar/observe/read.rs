@@ -1,4 +1,4 @@
-//! One read: whether it is needed, its time limit, its outcome.
+//! Helpers that run a read with a timeout, and record its outcome.
 
 use std::time::{Duration, Instant};
 
@@ -6,7 +6,7 @@ use muster_membership::{Reading, Time, Unread};
 
 use super::unread::Cause;
 
-/// Time that no read takes on a machine with time to spare; a slower one is logged.
+/// Reads slower than this are logged. None takes this long on an unloaded machine.
 const SLOW: Duration = Duration::from_millis(200);
 
 /// Runs `read` if it is `needed`. `what` names it in the log.
@@ -40,7 +40,7 @@ pub(super) async fn timed<T>(what: &'static str, read: impl Future<Output = T>) 
     answer
 }
 
-/// Notes the outcome of a read that began at `at`; without one, the reading stays.
+/// Records the outcome of a read that began at `at`. `None` leaves the reading unchanged.
 pub(super) fn merge_reading<T>(reading: &mut Reading<T>, at: Time, outcome: Option<Result<T, Unread>>) {
     match outcome {
         Some(Ok(value)) => *reading = Reading::saw(at, value),

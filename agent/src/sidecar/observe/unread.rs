@@ -1,6 +1,6 @@
-//! Causes of a failed read, told apart for the core: silence, a refusal, an answer that cannot be read.
+//! Classifies failed reads for the core: no response, a refusal, or an unparsable response.
 //!
-//! The core puts the words of a refusal into its sentence, so they are made to fit one line.
+//! The core includes the error text in the seat's message, so the text is reduced to one line.
 
 use muster_membership::Unread;
 
@@ -8,21 +8,21 @@ use crate::etcd::Failure;
 use crate::kubernetes::BirthFailure;
 use crate::wording::one_line::one_line;
 
-/// An error of a read.
+/// An error from a read.
 pub(super) trait Cause: std::fmt::Display {
-    /// Its cause, as the core tells causes apart.
+    /// Classifies the error for the core.
     fn unread(&self) -> Unread;
 }
 
 impl Cause for kube::Error {
     fn unread(&self) -> Unread {
         match self {
-            // An overload or an error inside says nothing of the request: HTTP 408, 429, 5xx.
+            // A timeout, throttling or a server error does not mean that the request is invalid.
             Self::Api(status) if status.code == 408 || status.code == 429 || status.code >= 500 => Unread::Silent,
             Self::Api(status) => Unread::Refused(words(&status.message, &status.reason, status.code)),
             Self::SerdeError(error) => Unread::Unreadable(one_line(&error.to_string())),
             Self::FromUtf8(error) => Unread::Unreadable(one_line(&error.to_string())),
-            // A connection that cannot be made or was cut, a token that cannot be read.
+            // For example, a failed or broken connection, or an unreadable token.
             _ => Unread::Silent,
         }
     }
@@ -41,7 +41,7 @@ impl Cause for BirthFailure {
 impl Cause for Failure {
     fn unread(&self) -> Unread {
         match self {
-            // A learner that does not serve such reads is as good as none.
+            // A learner never serves these reads, so treat it as unavailable.
             Self::Refused(words) if words.contains("learner") => Unread::Silent,
             Self::Refused(words) => Unread::Refused(one_line(words)),
             Self::Unknown(_) => Unread::Silent,
@@ -49,7 +49,7 @@ impl Cause for Failure {
     }
 }
 
-/// The report of another agent.
+/// Errors from reading another agent's report.
 impl Cause for anyhow::Error {
     fn unread(&self) -> Unread {
         match self.downcast_ref::<serde_json::Error>() {
@@ -59,7 +59,7 @@ impl Cause for anyhow::Error {
     }
 }
 
-/// The error of a step in the words of who refused it, to fit one line of a sentence.
+/// Formats an action's error as one line for the seat's message, quoting the server that rejected the request.
 pub(in crate::sidecar) fn refusal(error: &anyhow::Error) -> String {
     match error.downcast_ref::<BirthFailure>().map(Cause::unread) {
         Some(Unread::Refused(words)) => format!("the API server rejected the request: {words}"),
@@ -67,7 +67,7 @@ pub(in crate::sidecar) fn refusal(error: &anyhow::Error) -> String {
     }
 }
 
-/// The API server's sentence; without one its reason, with neither the HTTP status.
+/// The API server's error message, falling back to its reason and then to the HTTP status.
 fn words(message: &str, reason: &str, code: u16) -> String {
     match (message, reason) {
         ("", "") => format!("HTTP {code}"),
@@ -92,7 +92,7 @@ mod tests {
 
     const WITHIN: Duration = Duration::from_secs(2);
 
-    /// The API of a server that gives every request this answer; without one, none.
+    /// A client whose API server gives this response to every request, or never responds if it is `None`.
     fn api(answer: Option<(u16, String)>) -> Kubernetes {
         let (client, mut server) = pair();
         tokio::spawn(async move {
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_refusal_silence_and_an_answer_that_cannot_be_read_are_three_causes() {
+    async fn refusals_timeouts_and_unparsable_responses_are_distinguished() {
         let words = "statefulsets.apps \"c\" is forbidden:\n\tno such role";
         let refused = Unread::Refused("statefulsets.apps \"c\" is forbidden: no such role".into());
         assert_eq!(workload(failure(403, "Forbidden", words)).await, Err(refused));
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_step_that_is_refused_is_told_in_the_refusers_words() {
+    async fn a_rejected_action_is_reported_with_the_original_error() {
         let words = "configmaps \"c-birth\" is immutable:\n\tfield is immutable when `immutable` is set";
         let store = BirthStore::new(api(failure(422, "Invalid", words)));
         let error = anyhow::Error::from(store.read().await.unwrap_err());
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_server_that_cannot_say_is_as_good_as_silent() {
+    async fn a_transient_server_error_counts_as_no_response() {
         for code in [408, 429, 500, 503, 504] {
             let answer = workload(failure(code, "ServiceUnavailable", "try again")).await;
             assert_eq!(answer, Err(Unread::Silent), "{code}");
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_without_a_sentence_has_a_reason_or_its_status() {
+    fn an_error_without_a_message_falls_back_to_its_reason_or_status() {
         assert_eq!(words("", "", 418), "HTTP 418");
         assert_eq!(words("", "Forbidden", 403), "Forbidden");
     }

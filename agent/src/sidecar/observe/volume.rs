@@ -1,4 +1,4 @@
-//! The volume: its identity, and what etcd left on it.
+//! Reads the volume: its identity file and etcd's data.
 
 use muster_membership::{
     ClusterId, Disk, Identity, Launcher, MemberId, RollbackNotes, founding_cluster_id, founding_member_id,
@@ -11,7 +11,7 @@ use crate::volume::database;
 use crate::volume::{Volume, VolumeError};
 
 impl Observer {
-    /// Opens the volume if it is not open, and notes what is on it.
+    /// Opens the volume if necessary, and records its contents.
     pub(super) fn look_at_volume(&self, member: &mut LocalMember) {
         let was_open = member.volume.is_some();
         if let Err(error) = self.open_volume(member) {
@@ -37,7 +37,7 @@ impl Observer {
         member.observed.disk = disk(volume, &member.observed.me.peer_url);
     }
 
-    /// True if the birth record asks for the data of volumes that came from elsewhere.
+    /// Whether the birth record requests the adoption of volumes from another cluster or tool.
     fn adopts(&self, member: &LocalMember) -> bool {
         let record = member
             .observed
@@ -47,7 +47,7 @@ impl Observer {
         record.is_some_and(|record| record.adopts)
     }
 
-    /// True if the volume is to be adopted, and was not yet.
+    /// Whether the volume still has to be adopted.
     pub(super) fn awaits_adoption(&self, member: &LocalMember) -> bool {
         (member.observed.disk.nameless || member.observed.disk.of_another) && self.adopts(member)
     }
@@ -71,7 +71,7 @@ impl Observer {
     }
 }
 
-/// True if the volume may hold the data of another cluster.
+/// Whether the volume may hold the data of another cluster.
 fn is_of_another(error: &VolumeError) -> bool {
     matches!(
         error,
@@ -97,7 +97,7 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
     });
     let (wal, unreadable) = match volume.wal_metadata() {
         Ok(Some(found)) => match volume.is_unborn() {
-            // Nothing in it was ever acknowledged, and etcd cannot go on from there.
+            // The WAL has no acknowledged writes, and etcd cannot resume from it.
             Ok(true) => (None, None),
             Ok(false) => {
                 let found = Identity {
@@ -106,11 +106,11 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
                 };
                 (Some(found), None)
             }
-            // A start from it might wait for ever.
+            // Starting from this WAL might hang forever.
             Err(error) => (None, Some(error.to_string())),
         },
         Ok(None) => (None, None),
-        // A log whose head is damaged is for etcd to judge; the member that it belongs to is noted beside it.
+        // Let etcd decide about a WAL with a damaged header. The identity file records which member it belongs to.
         Err(error) => {
             let founded = identity.claim.as_ref().map(|claim| {
                 let cluster = ClusterId(claim.cluster_id.0);
@@ -166,7 +166,7 @@ mod tests {
     use crate::volume::Home;
 
     #[test]
-    fn a_volume_of_format_version_1_is_nameless_until_its_home_is_noted() {
+    fn a_volume_of_format_version_1_is_nameless_until_its_cluster_is_recorded() {
         let root = tempfile::tempdir().unwrap();
         let home = Home {
             namespace: "a".to_owned(),

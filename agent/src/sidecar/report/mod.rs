@@ -243,7 +243,7 @@ impl Reporter {
             highest_revision: Some(self.ctx.birth.highest_revision()),
             cut_off: is_cut_off(&member.observed, self.ctx.now()),
             learner_places: facts.learner_slots,
-            // Of an etcd that does not answer, this may have changed.
+            // If etcd does not respond, the last known value may be stale.
             beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
             derives_token_key: true,
             downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),
@@ -309,7 +309,7 @@ impl Reporter {
 /// The oldest minor version that can start with the data, now and after whatever etcd does with it next.
 fn storage_version(member: &LocalMember) -> Option<MinorVersion> {
     match member.release.minor() {
-        // The version of the cluster follows that of its members, unless it is on its way back.
+        // The cluster version follows the members' versions, except during a downgrade.
         Some(version) => member
             .release
             .downgrade_target
@@ -358,14 +358,14 @@ fn quorum(member: &LocalMember, now: Time) -> Quorum {
     let status = member.observed.local.fresh(now);
     match (&member.observed.launcher, status, member.observed.leaderless_since) {
         (Launcher::Running, Some(s), _) if s.leader.is_some() => Quorum::Ok,
-        // Without an answer, too: an etcd that has found no leader since it started serves no clients.
+        // This needs no Status, because an etcd that has had no leader since it started serves no clients.
         (Launcher::Running, _, Some(since)) if now.since(since) >= timing::ELECTION_TIME => Quorum::Lost,
         _ => Quorum::Unknown,
     }
 }
 
-/// Number of voters in the list that the seat read last, also while its etcd is down: one that ends again and again would
-/// change the status each time.
+/// The number of voters in the last member list. It is kept while etcd is down, or a crash loop would change the status
+/// at every exit.
 fn voters(before: usize, identity: Option<Identity>, list: Option<&MemberList>) -> usize {
     match (identity, list) {
         (None, _) => 0,
@@ -374,8 +374,8 @@ fn voters(before: usize, identity: Option<Identity>, list: Option<&MemberList>) 
     }
 }
 
-/// Bytes of snapshot and log files, those still being received included; 0 once etcd said that it votes. While the first
-/// snapshot arrives and is restored etcd says nothing, and this is all that shows its progress.
+/// The total size of the snapshot and WAL files, including partial ones; 0 once etcd reports that it votes. etcd does
+/// not respond while it receives and restores its first snapshot, so this is the only sign of progress.
 fn bytes_received(last: Option<&EtcdStatus>, data: &Path) -> u64 {
     if last.is_some_and(|status| !status.learner) {
         return 0;
@@ -383,14 +383,14 @@ fn bytes_received(last: Option<&EtcdStatus>, data: &Path) -> u64 {
     bytes_in(data, "snap") + bytes_in(data, "wal")
 }
 
-/// True if the API server did not answer the last read of what duties for other seats begin with.
+/// Whether the last attempt failed for any of the API server reads that the agent needs to act for other seats.
 fn is_cut_off(observed: &Observed, now: Time) -> bool {
     matches!(observed.workload.check(now), Freshness::Failed(_))
         || matches!(observed.birth.check(now), Freshness::Failed(_))
         || matches!(observed.published.check(now), Freshness::Failed(_))
 }
 
-/// Puts `next` in; true if that is a change.
+/// Stores `next`, and returns whether the value changed.
 fn replace<T: PartialEq>(entry: &mut T, next: T) -> bool {
     let changed = *entry != next;
     *entry = next;

@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn an_intermediate_look_leaves_phase_reason_and_sentence() {
+    fn a_decision_without_a_phase_leaves_the_state_unchanged() {
         let serving = decision(Some(Phase::Voter), Some(Reason::Serving), "serves");
         let state = after(None, &serving, || "noon".into()).unwrap();
         assert_eq!(
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn the_time_of_a_state_is_that_of_its_sentence() {
+    fn the_timestamp_changes_with_the_message_and_not_with_the_reason() {
         let silent = decision(Some(Phase::Joining), Some(Reason::ApiServerSilent), "waits");
         let state = after(None, &silent, || "noon".into()).unwrap();
         let refused = decision(Some(Phase::Joining), Some(Reason::ApiServerRefused), "waits");

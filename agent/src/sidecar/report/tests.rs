@@ -9,7 +9,7 @@ use muster_membership::{ClusterId, MemberId};
 use super::*;
 
 #[test]
-fn voters_are_kept_while_etcd_is_down_and_forgotten_with_the_member() {
+fn voters_are_kept_while_etcd_is_down_and_reset_without_a_member() {
     let identity = Identity {
         member: MemberId(1),
         cluster: ClusterId(2),
@@ -24,7 +24,7 @@ fn voters_are_kept_while_etcd_is_down_and_forgotten_with_the_member() {
 }
 
 #[test]
-fn bytes_of_a_snapshot_count_before_etcd_says_anything() {
+fn snapshot_bytes_are_counted_before_etcd_responds() {
     let data = tempfile::tempdir().unwrap();
     for (file, bytes) in [("snap/tmp123", 700), ("snap/db", 20), ("wal/0.wal", 64)] {
         let path = data.path().join("member").join(file);
@@ -46,7 +46,7 @@ fn bytes_of_a_snapshot_count_before_etcd_says_anything() {
     assert_eq!(bytes_received(None, &data.path().join("none")), 0);
 }
 
-/// The reasons that the sources in `folder` name, its folders included.
+/// The reasons that the source files under `folder` refer to.
 fn named(folder: &Path) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for entry in std::fs::read_dir(folder).unwrap() {

@@ -41,7 +41,7 @@ impl DatabaseTransfer {
             self.last = Some((now, bytes));
             let rate = bytes.saturating_sub(before) as f64 / now.since(then).as_secs_f64() / MEGABYTE as f64;
             let (has, whole) = (bytes / MEGABYTE, whole / MEGABYTE);
-            // An agent that started in the middle has not asked the others.
+            // An agent that started during the transfer has not read the size from the other members.
             let of = if whole > 0 {
                 format!(" of about {whole}")
             } else {
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_sentence_has_bytes_and_rate_and_changes_every_five_seconds() {
+    fn the_message_has_bytes_and_rate_and_changes_every_five_seconds() {
         let mut transfer = DatabaseTransfer::default();
         let flowing = Some("received 500 of about 8000 MB, currently at 100.0 MB/s");
         for (second, megabytes, clause) in [

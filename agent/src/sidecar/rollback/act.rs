@@ -14,8 +14,9 @@ use crate::volume::archive::ROLLED_BACK;
 use crate::volume::staged::Attempt;
 use crate::volume::{FoundingClaim, database, source_of};
 
-/// The revisions that the old cluster can at least write between the preparation and its stop. The clock usually leaves far
-/// more. A larger number would take the first revision ahead of the clock, which later restores rely on.
+/// The minimum number of revisions that the old cluster can write between the preparation and its stop. The clock
+/// usually leaves far more. A larger number would take the first revision ahead of the clock, which later restores rely
+/// on.
 const HEADROOM: u64 = 200_000;
 
 pub(crate) async fn roll_back(
@@ -56,14 +57,14 @@ pub(crate) async fn roll_back(
     Ok(written?)
 }
 
-/// Fixes the token and the first revision, and has the launcher make the data directory.
+/// Records the token and the first revision, and tells the launcher to build the data directory.
 fn prepare(ctx: &Context, member: &mut LocalMember, token: &str, applied: u64) -> anyhow::Result<()> {
     member.observed.token = ctx.new_token();
     let (me, present) = (&member.observed.me, member.usage.revision);
     let volume = member.volume.as_ref().context("the volume is not open")?;
     let id = volume.staged_request().context("nothing is staged")?;
     let (snapshot, (made, data_dir)) = (volume.staged_snapshot(&id), volume.staged_data(&id));
-    // If the file is no database, `etcdutl` says so.
+    // If the file is not a database, `etcdutl` reports the error.
     let stored = database::revisions(&snapshot);
     let seen = [present, source_of(&snapshot).highest_stored()];
     let chosen = ctx.birth.first_revision(stored.map_or(0, |it| it.current), &seen)?;
@@ -96,7 +97,8 @@ fn with_headroom(chosen: u64, present: u64, applied: u64) -> (u64, u64) {
     (first, applied + (first - present) / 2)
 }
 
-/// Notes the record's claim on the volume, which keeps it when its data is archived.
+/// Replaces the data with the staged data. First copies the bootstrap claim from the birth record to the volume, where
+/// it survives the archiving.
 fn replace(member: &mut LocalMember, why: &str) -> anyhow::Result<()> {
     let known = || {
         let record = member.observed.known_record()?;

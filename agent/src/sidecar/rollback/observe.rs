@@ -17,7 +17,7 @@ pub(crate) struct RollbackObserver {
 
 impl RollbackObserver {
     pub(crate) async fn observe(&mut self, ctx: &Context, member: &mut LocalMember) {
-        // Before the volume: the launcher reports a success after the directory has its name.
+        // Read this before the volume, because the launcher reports success only after renaming the directory.
         let preparer = ctx.launcher.state().preparer;
         if let Some(volume) = &member.volume {
             member.observed.disk.rollback.preparation = preparation(preparer, volume, &member.observed.me.peer_url);
@@ -25,7 +25,7 @@ impl RollbackObserver {
         self.check_wal(ctx, member).await;
     }
 
-    /// Records whether the membership has changed since the switch began, and where the WAL ends. The WAL is read once per switch.
+    /// Records whether the membership has changed since the switch began, and where the WAL ends. Reads the WAL once per switch.
     async fn check_wal(&mut self, ctx: &Context, member: &mut LocalMember) {
         let observed = &member.observed;
         if !observed.disk.rollback.held || !matches!(observed.launcher, Launcher::AwaitingPlan { .. }) {

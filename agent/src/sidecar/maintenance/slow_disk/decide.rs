@@ -10,7 +10,8 @@ use crate::sidecar::maintenance::followers::Follower;
 
 /// The transferee's worst sample must be this many times faster than the leader's best.
 const FASTER: u32 = 4;
-/// How long a new leader stays in any case. Whoever made it the leader may be about to stop its predecessor.
+/// The minimum time that a new leader keeps leadership. Whatever requested the transfer may be about to stop the
+/// previous leader.
 const FIRST_PAUSE: Duration = Duration::from_secs(30);
 /// The minimum time between two such transfers in a cluster.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(300);

@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-/// The latency from which a disk is slow: five times what etcd asks for.
+/// The latency from which a disk is slow: five times etcd's recommended limit.
 const SLOW: Duration = Duration::from_millis(50);
 /// The latency below which a slow disk has recovered.
 const RECOVERED: Duration = Duration::from_millis(25);
@@ -132,7 +132,7 @@ impl Latency {
         }
     }
 
-    /// The mean of the fsyncs since the last sample, if there are enough. The first sample takes what there is.
+    /// The mean of the fsyncs since the last sample, if there are enough. The first sample needs only one.
     fn mean_until(&self, reading: Histogram, now: Instant) -> Option<Duration> {
         let continues = reading.started == self.baseline.started && reading.count >= self.baseline.count;
         let baseline = if continues { self.baseline } else { Histogram::default() };

@@ -16,7 +16,8 @@ use crate::sidecar::pod_metrics::MetricsPage;
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The number of requests whose median is the CPU delay.
 const PROBES: usize = 9;
-/// The longest pause before each. It is random, so that the requests fall anywhere in the 100 ms period of a CPU limit.
+/// The longest delay before each probe. It is random, so that the requests fall anywhere in the 100 ms period of a CPU
+/// limit.
 const PROBE_SPREAD: Duration = Duration::from_millis(100);
 
 /// The local etcd's metrics port.
@@ -44,8 +45,8 @@ impl Meter {
         histogram(&page).context("etcd's metrics have no histogram of WAL fsyncs")
     }
 
-    /// The median time that etcd takes to answer 404, for which it needs the CPU but no disk and no lock. The agent's container
-    /// cannot see the CPU statistics of etcd's.
+    /// The median time that etcd takes to return a 404, for which it needs the CPU but no disk and no lock. The agent's
+    /// container cannot see the CPU statistics of etcd's.
     ///
     /// # Errors
     /// etcd does not respond.

@@ -31,7 +31,7 @@ pub(super) struct Member {
     pub(super) details: Option<Result<Details, String>>,
 }
 
-/// What Status does not say about a member that serves reads.
+/// What Status does not report about a member that serves reads.
 #[derive(Debug, Clone)]
 pub(super) struct Details {
     /// The free bytes on its volume.

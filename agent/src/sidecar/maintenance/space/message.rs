@@ -10,7 +10,7 @@ pub(super) struct State<'a> {
     pub(super) finding: Finding,
     /// `None` if defragmentation is manual.
     pub(super) defrag: Option<DefragStep>,
-    /// Why a member's Raft log cannot take more writes, with the cure.
+    /// Why a member's Raft log cannot take more writes, with the remedy.
     pub(super) shortage: Option<&'a str>,
 }
 

@@ -32,7 +32,7 @@ use crate::kubernetes::events::SeatEvent;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
-/// The tasks that make room in the database.
+/// The tasks that free space in the database.
 #[derive(Debug)]
 pub(crate) struct Space {
     ctx: Arc<Context>,
@@ -66,8 +66,8 @@ impl Space {
         self.quota_alarm.update(view, comes_first.is_some());
     }
 
-    /// What even a full database waits for. etcd 3.5 would lift `CORRUPT` together with `NOSPACE`, the quota of external
-    /// members is unknown, and a rollback needs the volume's free space.
+    /// What takes priority even over a full database. etcd 3.5 would lift `CORRUPT` together with `NOSPACE`, the quota
+    /// of external members is unknown, and a rollback needs the volume's free space.
     fn comes_first(&self, view: &MemberView<'_>) -> Option<&'static str> {
         let reasons = [
             (view.usage.corrupt, "a member's data may be corrupt (CORRUPT alarm)"),
@@ -80,7 +80,7 @@ impl Space {
         reasons.into_iter().find_map(|(holds, why)| holds.then_some(why))
     }
 
-    /// The local member's room for its Raft log, for the leader's agent.
+    /// The local member's capacity for its Raft log, as reported to the leader's agent.
     pub(crate) fn room(&self) -> Option<&RoomReport> {
         self.room.report()
     }
@@ -112,7 +112,7 @@ impl Space {
         })
     }
 
-    /// The Event of an early compaction that has just ended.
+    /// The Event for an early compaction that has just finished.
     pub(crate) fn compaction_event(&self, now: Time) -> Option<SeatEvent> {
         self.compaction.event(now)
     }

@@ -111,7 +111,7 @@ impl UsersReconciler {
         }
     }
 
-    /// Settles the users, publishes the result, and returns the interval until the next check.
+    /// Reconciles the users, publishes the result, and returns the interval until the next check.
     async fn check(&mut self, digest: &str) -> Duration {
         let message = match self.settle(digest).await {
             Ok(true) => {
@@ -156,7 +156,7 @@ impl UsersReconciler {
                 "updated etcd's users"
             );
         }
-        // A write by anybody else puts the actual revision beyond this one, so the next check makes another pass.
+        // A write by any other client puts the actual revision beyond this one, so the next check makes another pass.
         self.revision = Some(AuthRevision {
             revision: before.revision + outcome.writes,
             ..before

@@ -18,7 +18,8 @@ use crate::kubernetes::{ListError, WorkloadReader};
 const BATCH: usize = 20;
 /// The number of users that are changed together. etcd uses a core for each password that it hashes.
 const WRITERS: usize = 4;
-/// The interval after a full batch of changes. etcd repeats a login until no write falls into its password check.
+/// The interval after a full batch of changes. etcd repeats a login until no auth store write overlaps its password
+/// check.
 const LOGIN_GAP: Duration = Duration::from_millis(250);
 /// The timeout for confirming the list with the API server, and how long a confirmation is valid.
 const CONFIRMATION: Duration = Duration::from_secs(5);
@@ -47,7 +48,7 @@ pub(super) struct Pass<'a> {
     store: &'a AuthStore,
     workload: &'a WorkloadReader,
     digest: &'a str,
-    /// When the API server was last asked, if it confirmed the digest.
+    /// When the API server last confirmed the digest, measured from the request.
     confirmed: Mutex<Option<Instant>>,
 }
 

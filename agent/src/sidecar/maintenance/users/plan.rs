@@ -89,7 +89,7 @@ fn validate(user: &DeclaredUser) -> Result<(), Problem> {
     }
 }
 
-/// The role goes first: one that outlived its user would claim the next user of that name.
+/// Deletes the role first: one that outlived its user would claim the next user of that name.
 fn removal(name: &str, found: &Found) -> Vec<Step> {
     let mut steps = Vec::new();
     if found.is_managed() && !found.holds(MARKER) {

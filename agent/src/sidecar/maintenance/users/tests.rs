@@ -50,7 +50,7 @@ impl World {
         result.is_ok()
     }
 
-    /// Declares the users, has `agent` apply them, and checks that nothing is left to do.
+    /// Declares the users, applies them with `agent`, and checks that nothing is left to do.
     async fn apply(&self, agent: &mut UsersReconciler, users: &[DeclaredUser]) {
         let digest = self.declare(users);
         assert!(agent.settle(&digest).await.unwrap());
@@ -143,7 +143,7 @@ async fn drift_is_corrected() {
 
 #[tokio::test]
 #[ignore = "needs etcd: make users"]
-async fn a_user_of_others_is_left_alone_until_it_is_handed_over() {
+async fn an_unmanaged_user_is_left_alone_until_it_is_handed_over() {
     let world = World::start().await;
     for line in [
         "user add shop:theirs",

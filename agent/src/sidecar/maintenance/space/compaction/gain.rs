@@ -1,4 +1,5 @@
-//! Checks whether compactions free what they were expected to. New keys look like history until one has tried. No I/O and no clock.
+//! Checks whether compactions free what they were expected to. New keys look like history until a compaction fails to
+//! free them. No I/O and no clock.
 
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use crate::etcd::DatabaseUsage;
 
 /// The shortest period over which the keys are counted.
 const PERIOD: Duration = Duration::from_secs(10);
-/// So many compactions in a row get past any amount of old live data.
+/// This many consecutive compactions get past any amount of old live data.
 const MOST_POOR: u32 = 8;
 
 /// The number of live keys at a revision.
@@ -25,7 +26,7 @@ pub(super) struct Attempt {
     pub(super) before: DatabaseUsage,
     /// The bytes that it should free.
     pub(super) expected: u64,
-    /// The size of the writes that go on meanwhile.
+    /// The size of the concurrent writes.
     pub(super) bytes_per_revision: u64,
     /// Whether it leaves no history.
     pub(super) empties: bool,
@@ -35,7 +36,7 @@ pub(super) struct Attempt {
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Gain {
     pub(super) attempt: Option<Attempt>,
-    /// The compactions that freed little since anybody's last freed space.
+    /// The number of compactions that freed little since space was last freed, by any client.
     pub(super) poor: u32,
     /// When such a compaction has left no history.
     pub(super) emptied: Option<Time>,
@@ -59,8 +60,8 @@ impl Gain {
         self.poor = if is_poor { self.poor + 1 } else { 0 };
     }
 
-    /// Whether the present writes are a bulk load: a compaction has freed little, and at least a tenth of them add a key. If they
-    /// do not, that compaction has only met old live data, and the next ones will reach history.
+    /// Whether the current writes are a bulk load: a compaction has freed little, and at least a tenth of them add a
+    /// key. If they do not, that compaction has only met old live data, and the next ones will reach history.
     pub(super) fn is_loading(&mut self, count: Option<Count>) -> bool {
         let adds_keys = count.is_none_or(|now| {
             let counts = self.counts.get_or_insert([now; 2]);

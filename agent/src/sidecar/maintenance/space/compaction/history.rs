@@ -34,7 +34,7 @@ pub(super) struct History {
     spans: VecDeque<Span>,
     /// The latest revision.
     revision: u64,
-    /// The most bytes in use since the last compaction. The figure wavers by a few pages, which is not growth.
+    /// The most bytes in use since the last compaction. The figure fluctuates by a few pages, which is not growth.
     peak: u64,
     bytes_per_revision: u64,
     /// The growth within [`RATE_PERIOD`].
@@ -108,7 +108,7 @@ impl History {
         self.spans.remove(at);
     }
 
-    /// Records that etcd has compacted up to `revision`, at anybody's request.
+    /// Records that etcd has compacted up to `revision`, whichever client requested it.
     pub(super) fn compact(&mut self, revision: u64) {
         while let Some(span) = self.spans.front_mut().filter(|_| self.compacted < revision) {
             self.oldest = span.seen;
@@ -156,7 +156,7 @@ impl History {
         start
     }
 
-    /// The time since the oldest revision was written, at least.
+    /// A lower bound on the age of the oldest revision.
     pub(super) fn age(&self, now: Time) -> Duration {
         now.since(self.oldest)
     }

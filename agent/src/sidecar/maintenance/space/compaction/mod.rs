@@ -1,5 +1,5 @@
-//! Compacts early, before history fills the database, and when it has. The leader's agent does this. Every agent follows
-//! the growth of its database, so that a new leader's agent knows the history.
+//! Compacts early, before history fills the database, and also once it is full. The leader's agent does this. Every
+//! agent follows the growth of its database, so that a new leader's agent knows the history.
 //!
 //! No lock is needed: etcd refuses a compaction that another one has overtaken.
 
@@ -31,9 +31,9 @@ use crate::sidecar::pod_metrics::MetricsPage;
 
 /// The timeout for a member's metrics. A member that is down must not delay a compaction for long.
 const METRICS_TIMEOUT: Duration = Duration::from_millis(500);
-/// The pause after a failed compaction, and between the surveys for one that may wait for hours.
+/// The backoff after a failed compaction, and the interval between surveys while one is held, which can last hours.
 const REST: Duration = Duration::from_secs(2);
-/// For how long after a compaction its Event is offered.
+/// How long after a compaction its Event is available.
 const NEWS: Duration = Duration::from_secs(10);
 
 /// The local member's Status.
@@ -99,7 +99,7 @@ impl Compaction {
         }));
     }
 
-    /// What there is to report, in the leader's agent.
+    /// The finding to report, in the leader's agent.
     pub(super) fn finding(&self) -> Option<Finding> {
         self.outcome.borrow().finding
     }
@@ -109,12 +109,12 @@ impl Compaction {
         self.outcome.borrow().failure.as_ref().map(Failure::to_string)
     }
 
-    /// The shortage of another member, if it holds a compaction.
+    /// Another member's shortage, if it blocks a compaction.
     pub(super) fn shortage(&self) -> Option<String> {
         self.outcome.borrow().shortage.clone()
     }
 
-    /// The Event of a compaction that has just ended. The caller drops repetitions.
+    /// The Event for a compaction that has just finished. The caller deduplicates it.
     pub(super) fn event(&self, now: Time) -> Option<SeatEvent> {
         let kept = self
             .outcome

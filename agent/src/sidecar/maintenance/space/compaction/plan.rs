@@ -5,8 +5,8 @@
 //! being reused.
 //!
 //! A compaction frees the oldest revisions, and no more than a tenth of the quota beyond what is needed. It leaves the
-//! last five minutes, unless the writes would soon stop; see [`LEVELS`]. After one that freed little, compactions are few
-//! and large, and during a bulk load the five minutes go only at the last moment.
+//! last five minutes, unless the writes would soon stop; see [`LEVELS`]. After one that freed little, compactions are
+//! few and large, and during a bulk load those five minutes are compacted only at the last moment.
 
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ const STEADY: Duration = Duration::from_secs(60);
 /// How long an early compaction is reported: until the default retention would be reached again.
 const REPORTED: Duration = Duration::from_secs(3_600);
 
-/// All history but that of the last `keeps` may go if `percent` of the quota would be in use `within` that time.
+/// History older than `keeps` may be compacted if `percent` of the quota would be in use `within` that time.
 struct Level {
     keeps: Duration,
     percent: u64,
@@ -59,7 +59,7 @@ const LEVELS: [Level; 3] = [
     },
 ];
 
-/// What the members' metrics and agents say.
+/// What the members' metrics and agents report.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Survey {
     /// The revision of the last compaction, or 0.
@@ -95,7 +95,7 @@ pub(crate) enum Finding {
     FullWithoutHistory,
 }
 
-/// A compaction that this agent has asked for.
+/// A compaction that this agent has requested.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Compacted {
     pub(crate) at: Time,
@@ -167,7 +167,7 @@ impl Compactor {
         is_due
     }
 
-    /// Notes that a full database has no history, whoever has compacted it.
+    /// Records that a full database has no history left, whichever client compacted it.
     fn note_empty(&mut self) {
         if self.usage.full && self.history.compacted() == self.history.revision() {
             let (at, keys) = (self.now, self.survey.keys);
@@ -196,7 +196,7 @@ impl Compactor {
                     .is_some_and(|(now, then)| now * 10 < then * 9);
                 !has_shrunk && self.now.since(last.at) < REST_IF_FULL * (1 << last.before.min(6))
             }
-            // Compacting a full database makes no room: only a defragmentation does.
+            // Compacting a full database does not shrink its file: only a defragmentation does.
             None => survey.no_room && !self.usage.full,
         };
         if is_held {
@@ -237,7 +237,8 @@ impl Compactor {
         self.last
     }
 
-    /// What there is to report. An agent that no longer `acts` forgets what it has left: another one may compact more.
+    /// The finding to report. Unless the agent `acts`, its results are reset, because another agent may compact
+    /// further.
     pub(crate) fn report(&mut self, acts: bool) -> Option<Finding> {
         if !acts {
             (self.last, self.reported, self.survey) = Default::default();
@@ -295,7 +296,7 @@ impl Compactor {
     /// The bytes of history to compact.
     fn excess(&self, is_loading: bool) -> u64 {
         let usage = self.usage;
-        // Live data can keep the database above a level for good. That must not cause a compaction for every write.
+        // Live data can keep the database above a level indefinitely. That must not cause a compaction for every write.
         let left = usage.share(100).saturating_sub(usage.used);
         let worthwhile = usage.share(STEP / 2).min(left / 4);
         let may_empty = self.gain.emptied.is_none_or(|at| self.now.since(at) >= MINIMUM);

@@ -1,5 +1,5 @@
-//! Plays workloads against a model of etcd's database, one second at a time.
-//! `UPDATE_GOLDEN=1 cargo test -p muster-agent --lib compaction` rewrites the files in `golden/`.
+//! Runs workloads against a model of etcd's database, one second at a time. `UPDATE_GOLDEN=1 cargo test -p muster-agent
+//! --lib compaction` rewrites the files in `golden/`.
 
 use std::collections::VecDeque;
 use std::fmt::Write as _;
@@ -185,7 +185,7 @@ fn the_reported_age_of_a_long_history_is_close_to_the_true_one() {
 }
 
 #[test]
-fn fast_overwrites_go_on_through_a_snapshot_and_a_slow_watcher() {
+fn fast_overwrites_continue_through_a_snapshot_and_a_slow_watcher() {
     let fast = overwrites(QUOTA / 60);
     let (snapshot, slow_watcher) = (true, true);
     World::with_live(0)
@@ -213,7 +213,7 @@ fn a_slow_watcher_delays_a_compaction_for_a_bounded_time() {
 }
 
 #[test]
-fn live_data_is_named_before_the_quota_and_the_minimum_is_kept() {
+fn live_data_is_reported_before_the_quota_and_the_minimum_is_kept() {
     let (load, new_keys) = (overwrites(500_000), true);
     World::with_live(0)
         .run("new keys at 0.5 MB/s", 1_650, Load { new_keys, ..load })

@@ -103,7 +103,8 @@ impl Attempts {
         }
     }
 
-    /// Whether the pages in use may have so many bytes unused. Each futile attempt doubles the evidence that is needed.
+    /// Whether the pages in use may have this many bytes unused. Each futile attempt doubles the evidence that is
+    /// needed.
     fn may_hide(&self, leader: &Details, bytes: u64) -> bool {
         // A lower count is that of a restarted etcd.
         let removed = leader.removed.checked_sub(self.removed).unwrap_or(leader.removed);

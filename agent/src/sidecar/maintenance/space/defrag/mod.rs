@@ -113,7 +113,7 @@ impl Defrag {
 /// The background task.
 struct DefragWorker {
     ctx: Arc<Context>,
-    /// The options of every etcd.
+    /// The etcd options, which are the same for all members.
     options: Vec<String>,
     input: watch::Receiver<DefragInput>,
     step: watch::Sender<DefragStep>,
@@ -154,7 +154,7 @@ impl DefragWorker {
                 members::inspect(&self.ctx, &mut members).await;
                 continue;
             }
-            // A recount is over in a moment, and seldom changes what there is to say.
+            // A recount is quick, and seldom changes the message.
             let is_new = !matches!(step, DefragStep::Recount(_)) && self.step.send_replace(step.clone()) != step;
             if is_new && !step.message().is_empty() {
                 tracing::info!("{}", step.message());

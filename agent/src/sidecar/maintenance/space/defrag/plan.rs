@@ -49,7 +49,7 @@ impl Defragmenter {
             return waits(due, &format!("{defect}, so upgrade etcd"));
         }
         if let Some((at, error, before)) = &self.failure {
-            // A full database is retried after a minute, and the pause doubles with each failure.
+            // A full database is retried after a minute, and the backoff doubles with each failure.
             let pause = match full {
                 true => FAILURE_PAUSE.min(Duration::from_secs(60 << (*before).min(6))),
                 false => FAILURE_PAUSE,
@@ -62,7 +62,7 @@ impl Defragmenter {
                 );
             }
         }
-        // The followers have had their turn a moment ago, with the same data.
+        // The followers were just defragmented with the same data, so their duration predicts the leader's.
         let brief = (self.last).is_some_and(|(end, took)| scene.now.since(end) < FAILURE_PAUSE && took <= BRIEF);
         // Leases expire while the leader is blocked, and a full database grants no new ones.
         let can_lead =

@@ -15,7 +15,7 @@ const BATCH: u64 = 10_000;
 /// What the cluster is busy with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Activity {
-    /// What comes before even a full database, such as a rollback.
+    /// What takes priority even over a full database, such as a rollback.
     pub(crate) comes_first: Option<&'static str>,
     /// A wanted seat has no vote, or an unwanted one is still a member.
     pub(crate) resizes: bool,
@@ -46,7 +46,7 @@ pub(crate) enum DefragStep {
     Idle,
     /// Read the members' details, and decide again.
     Inspect,
-    /// Have the leader count the pages that the compaction of this revision has freed.
+    /// Make the leader count the pages that the compaction of this revision has freed.
     Recount(i64),
     /// A member is due and has to wait. The message has no changing figures, because each new one is logged.
     Wait(String),

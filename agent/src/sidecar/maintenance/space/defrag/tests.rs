@@ -1,4 +1,4 @@
-//! Clusters of three, and whose turn it is.
+//! Tests of which member is defragmented next, mostly in clusters of three.
 
 use muster_api::protocol::status_report::RoomReport;
 use muster_membership::{ClusterId, EtcdStatus, Identity, MemberId, Time};
@@ -10,7 +10,7 @@ use crate::sidecar::pod_metrics::LastCompaction;
 
 const MIB: u64 = 1 << 20;
 
-/// A member whose database has this size and so much data, in MiB. The first one leads; the quota is 2 GiB.
+/// A member with this file size and this much data in use, in MiB. Member 1 leads, and the quota is 2 GiB.
 fn member(id: u64, size: u64, used: u64) -> Member {
     let status = StatusAnswer {
         status: EtcdStatus {
@@ -84,7 +84,7 @@ fn defragment(id: u64) -> DefragStep {
     DefragStep::Defragment(MemberId(id), format!("db-{id}"))
 }
 
-/// An agent whose defragmentation of db-2 has just ended, after a second.
+/// An agent that has just finished defragmenting db-2, which took 1 s.
 fn after_db_2(outcome: Result<Option<DatabaseUsage>, String>) -> Defragmenter {
     let mut plan = Defragmenter::default();
     plan.record(&scene(&[], 0), &defragment(2), outcome, Time(1_000));
@@ -92,23 +92,23 @@ fn after_db_2(outcome: Result<Option<DatabaseUsage>, String>) -> Defragmenter {
 }
 
 #[test]
-fn one_member_after_the_other_has_its_turn_and_the_leader_comes_last() {
+fn members_are_defragmented_one_at_a_time_and_the_leader_last() {
     assert_eq!(turn(&[large(1), large(2), large(3)]), defragment(2));
     assert_eq!(turn(&[large(1), small(2), large(3)]), defragment(3));
-    // Another member leads next, and its agent goes on.
+    // The new leader's agent continues.
     assert_eq!(turn(&[large(1), small(2), small(3)]), DefragStep::TransferLeadership);
     assert_eq!(turn(&[small(1), small(2), small(3)]), DefragStep::Idle);
 }
 
 #[test]
-fn a_leader_that_is_silent_for_a_moment_only_keeps_its_place() {
+fn the_leader_keeps_leadership_if_defragmentation_is_brief() {
     let turn = |members: &[Member]| after_db_2(Ok(None)).decide(&scene(members, 1));
     assert_eq!(turn(&[large(1), small(2), small(3)]), defragment(1));
     assert_eq!(turn(&[large(1), small(2), large(3)]), defragment(3));
 }
 
 #[test]
-fn a_database_has_its_turn_when_it_gives_back_much_or_what_is_needed() {
+fn a_database_is_due_if_much_space_or_needed_space_is_reclaimable() {
     let due = |size, used| turn(&[small(1), member(2, size, used), small(3)]) != DefragStep::Idle;
     assert!(due(100, 50) && !due(100, 60) && !due(99, 1));
     // With less than a fifth of the quota left, a fifth of the file is enough.
@@ -135,7 +135,7 @@ fn a_failure_postpones_a_full_database_for_a_minute_and_others_for_an_hour() {
 }
 
 #[test]
-fn a_cluster_that_would_notice_is_left_alone() {
+fn a_cluster_that_cannot_spare_a_member_is_not_defragmented() {
     assert_eq!(turn(&[large(1)]), DefragStep::Idle);
     assert_eq!(turn(&[large(1), large(2)]), DefragStep::Idle);
 }
@@ -148,7 +148,7 @@ fn one_or_two_members_are_defragmented_while_they_refuse_writes() {
     assert_eq!(turn(&[first, full(small(2))]), DefragStep::TransferLeadership);
 }
 
-/// The sentence about a cluster that was changed so.
+/// The message that explains why defragmentation is postponed after `change`.
 fn why(change: impl FnOnce(&mut [Member; 3], &mut Activity)) -> String {
     let (mut members, mut activity) = ([large(1), large(2), large(3)], Activity::default());
     change(&mut members, &mut activity);
@@ -162,14 +162,14 @@ fn why(change: impl FnOnce(&mut [Member; 3], &mut Activity)) -> String {
 }
 
 #[test]
-fn members_that_are_not_whole_come_first() {
+fn an_unhealthy_member_postpones_defragmentation() {
     type Change = fn(&mut StatusAnswer);
     let cases: [(Change, &str); 5] = [
         (|it| it.status.learner = true, "db-3 is still a learner"),
         (|it| it.status.leader = None, "db-3 does not follow"),
         (|it| it.status.leader = Some(MemberId(2)), "db-3 does not follow"),
         (|it| it.status.applied -= 2_000, "db-3 is lagging"),
-        // The others wait for it, too.
+        // If one member is far ahead, the others are lagging.
         (|it| it.status.applied += 2_000, "db-1 is lagging"),
     ];
     for (change, expected) in cases {
@@ -184,7 +184,7 @@ fn members_that_are_not_whole_come_first() {
 }
 
 #[test]
-fn a_cluster_that_is_changing_comes_first() {
+fn a_cluster_change_postpones_defragmentation() {
     type Change = fn(&mut Activity);
     let cases: [(Change, &str); 4] = [
         (|it| it.comes_first = Some("CORRUPT"), "CORRUPT"),
@@ -208,7 +208,7 @@ fn a_version_that_may_damage_its_data_is_left_alone() {
 }
 
 #[test]
-fn the_volume_has_to_take_the_copy_and_no_snapshot_may_be_on_its_way() {
+fn defragmentation_needs_space_for_the_copy_and_no_snapshot_in_flight() {
     let turn = |mut member: Member, free, sends| {
         let details = member.details.as_mut().unwrap().as_mut().unwrap();
         (details.free, details.sends) = (free * MIB, sends);

@@ -1,8 +1,8 @@
 //! Decides whether a member's Raft log will fit on its volume and in its memory. No I/O and no clock.
 //!
-//! etcd keeps a number of entries, whatever their size, and no compaction frees them. Only the quota keeps large values from
-//! filling the disk or the memory. So the agents make room in the database only if the log fits at its full length, or if it
-//! can take another quota of writes.
+//! etcd keeps a number of entries, whatever their size, and no compaction frees them. Only the quota keeps large values
+//! from filling the disk or the memory. So the agents free space in the database only if the log fits at its full
+//! length, or if it can take another quota of writes.
 
 use std::time::Duration;
 
@@ -16,11 +16,11 @@ use crate::volume::wal::Segment;
 pub(crate) const WAL_FILE: u64 = 64_000_000;
 /// The interval at which etcd deletes the WAL files that it has released.
 const PURGE: Duration = Duration::from_secs(30);
-/// The time from the first defragmentation of a full database until its alarm is cleared. Refused writes reach the log
-/// meanwhile, because etcd refuses them before Raft only if its own file is at the quota.
+/// The time from the first defragmentation of a full database until its alarm is cleared. Refused writes reach the Raft
+/// log meanwhile, because etcd refuses them before Raft only if its own file is at the quota.
 const RECOVERY: Duration = Duration::from_secs(30);
 
-/// How much of its log etcd keeps.
+/// How much of its Raft log etcd keeps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Retention {
     /// The entries from one Raft snapshot to the next. They stay in the WAL, and are read into memory at a start.
@@ -72,7 +72,7 @@ pub(crate) struct Measured<'a> {
     pub(crate) retention: Retention,
 }
 
-/// What a log at its full length lacks, in bytes.
+/// The additional resources that the Raft log needs at its full length, in bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Lack {
     /// By how much the volume has to grow.
@@ -81,7 +81,7 @@ pub(crate) struct Lack {
     pub(crate) memory: Option<u64>,
 }
 
-/// Why no more room may be made, with the cures.
+/// Why the agents must stop freeing space, with the remedies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Shortage {
     pub(crate) lack: Lack,
@@ -112,7 +112,7 @@ impl Measured<'_> {
     pub(crate) fn budget(&self) -> Budget {
         let (usage, writes) = (self.usage, self.writes());
         let quota = usage.share(100);
-        // The bytes that can still be written if the agents make room once more, and if they do not.
+        // The bytes that can still be written if the agents free space once more, and if they do not.
         let (with_room, without) = match usage.full {
             true => (quota.saturating_add(writes.bytes_per_second * RECOVERY.as_secs()), 0),
             false => (quota, quota.saturating_sub(usage.used)),

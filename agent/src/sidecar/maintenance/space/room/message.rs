@@ -1,5 +1,5 @@
-//! Words a member's budget for the leader's agent, which puts it into the status. Sizes are rounded up generously, so that
-//! the message seldom changes.
+//! Formats a member's budget for the leader's agent, which puts it into the status. Sizes are rounded up generously, so
+//! that the message seldom changes.
 
 use muster_api::protocol::status_report::RoomReport;
 use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES, SNAPSHOT_COUNT};
@@ -43,7 +43,7 @@ fn message(Shortage { lack, shorter }: Shortage, pod: &str, size_field: &str) ->
     format!("etcd's Raft log (WAL) would outgrow the {what} of {pod}. To make it fit, {cure}")
 }
 
-/// A quantity of at least so many bytes.
+/// Formats `bytes` as a Kubernetes quantity, rounded up to a power of two in Gi.
 pub(crate) fn gibibytes(bytes: u64) -> String {
     format!("{}Gi", bytes.div_ceil(1 << 30).next_power_of_two())
 }

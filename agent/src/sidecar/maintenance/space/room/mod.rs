@@ -1,5 +1,5 @@
-//! Measures how much room the local member has for its Raft log. Every agent does this, and the leader's agent reads the
-//! results before it makes room in the database.
+//! Measures how much disk space and memory the local member has for its Raft log. Every agent does this, and the
+//! leader's agent reads the results before it frees space in the database.
 
 pub(super) mod budget;
 pub(super) mod message;
@@ -19,7 +19,7 @@ use crate::volume::{archive, wal};
 /// The shortest interval between two measurements.
 const PAUSE: Duration = Duration::from_millis(900);
 
-/// The local member's room.
+/// The local member's capacity for its Raft log.
 #[derive(Debug)]
 pub(super) struct Room {
     ctx: Arc<Context>,
@@ -38,7 +38,7 @@ impl Room {
         })
     }
 
-    /// Measures, unless the database is so small that nobody will ask.
+    /// Measures, unless the database is too small for the result to matter.
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
         let usage = view.usage.with_options(&self.options);
         if !usage.full && usage.size < usage.share(25).min(WAL_FILE) {

@@ -128,7 +128,8 @@ impl Cluster {
         self.live + self.garbage
     }
 
-    /// Returns the bytes that it removes. A physical compaction ends with a commit on the member that was asked.
+    /// Returns the number of bytes removed. For a physical compaction, the caller then commits on the member that got
+    /// the request.
     pub(super) fn compact(&mut self, revision: u64) -> u64 {
         let before = self.garbage;
         self.log.append(SMALL, self.second);

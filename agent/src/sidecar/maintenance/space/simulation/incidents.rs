@@ -1,4 +1,4 @@
-//! Single stories, each with the outcome that an administrator expects.
+//! Individual scenarios, each with the outcome that an administrator expects.
 
 use muster_api::values::version::MinorVersion;
 
@@ -101,7 +101,7 @@ fn a_quorum_recovers_beside_a_waiting_scale_up_and_a_missing_member_but_after_a_
 }
 
 #[test]
-fn the_smallest_volume_recovers_after_somebody_elses_compaction() {
+fn the_smallest_volume_recovers_after_an_external_compaction() {
     let (mut world, load) = (
         World::new(Setup {
             volume: 640 * MIB,
@@ -116,7 +116,7 @@ fn the_smallest_volume_recovers_after_somebody_elses_compaction() {
 }
 
 #[test]
-fn a_bulk_load_cuts_into_the_last_five_minutes_once_and_later_overwrites_go_on() {
+fn a_bulk_load_cuts_into_the_last_five_minutes_once_and_later_overwrites_succeed() {
     let mut world = World::new(ROOMY);
     world.run(180, Load::NewKeys(100, 100_000));
     assert!(

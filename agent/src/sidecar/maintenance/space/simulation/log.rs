@@ -68,7 +68,7 @@ impl RaftLog {
         }
     }
 
-    /// etcd allocates each file whole, and one more in advance.
+    /// etcd preallocates each file in full, and one more in advance.
     pub(super) fn on_disk(&self) -> u64 {
         (self.segments.len() as u64 + 1) * WAL_FILE
     }

@@ -38,7 +38,7 @@ fn random(seed: u64, has_agents: bool) -> (World, usize) {
     let bytes = *[quota / 50_000, quota / 5_000, 200_000, 800_000]
         .choose(random)
         .unwrap();
-    // The writes in each second with which the quota is full after so many seconds.
+    // The writes per second that fill the quota in `seconds`.
     let rate = |seconds: u64| (quota / bytes / seconds).max(1);
     world.unattended(random.random_range(0..60), Load::NewKeys(rate(100), bytes));
     world.unattended(random.random_range(0..60), Load::Overwrites(rate(100), bytes));
@@ -96,7 +96,7 @@ fn check(seed: u64) -> Result<(bool, bool), String> {
             return Err(format!("writes stay refused: {message}\n{}", world.story));
         }
     }
-    // An agent that starts to lead has to find out for itself, each time that the database is full.
+    // Each new leader's agent has to try for itself, every time the database is full.
     let leaders = 1 + faults + cures + world.story.matches("the alarm is cleared").count();
     let violation = match () {
         () if world.has_crashed => "a member crashed",

@@ -31,7 +31,7 @@ pub(super) struct Setup {
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Load {
     Idle,
-    /// So many writes of so many bytes.
+    /// The number of writes, and the size of each in bytes.
     Overwrites(u64, u64),
     NewKeys(u64, u64),
     Deletions(u64),
@@ -39,7 +39,7 @@ pub(super) enum Load {
     Expiries,
 }
 
-/// All that an agent loses in a restart.
+/// The state that an agent loses in a restart.
 #[derive(Default)]
 pub(super) struct Agent {
     pub(super) compactor: Option<Compactor>,
@@ -57,11 +57,11 @@ pub(super) struct World {
     pub(super) has_agents: bool,
     pub(super) leader: usize,
     pub(super) activity: Activity,
-    /// The second at which each member's defragmentation ends.
+    /// The second at which each member's defragmentation finishes.
     blocked: Vec<u64>,
     /// Whether a member has run out of disk space or memory.
     pub(super) has_crashed: bool,
-    /// The load of that moment.
+    /// The current load, or the load at the time of the crash.
     pub(super) load: Load,
     /// The compactions in a row that have removed next to nothing, by the seconds of history that each has left.
     pub(super) vain_compactions: Vec<u64>,
@@ -131,7 +131,7 @@ impl World {
         self
     }
 
-    /// The same before the agents start.
+    /// Like `run`, but without the agents.
     pub(super) fn unattended(&mut self, seconds: u64, load: Load) -> &mut Self {
         let has_agents = std::mem::take(&mut self.has_agents);
         self.run(seconds, load).has_agents = has_agents;

@@ -117,7 +117,7 @@ impl World {
         list.digest()
     }
 
-    /// The task of an agent that has just become the leader's.
+    /// The task of an agent whose member has just become the leader.
     pub(super) fn agent(&self) -> UsersReconciler {
         let (client, server) = pair();
         tokio::spawn(serve(server, self.objects.clone()));
