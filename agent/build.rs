@@ -1,12 +1,12 @@
-//! Link options of the programs.
+//! Sets linker options that shrink the static executables.
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     let features = std::env::var("CARGO_CFG_TARGET_FEATURE").unwrap_or_default();
     if features.split(',').any(|feature| feature == "crt-static") {
-        // Each pod has a copy of the launcher. Without this a twentieth of it would be a list of addresses to adjust at its start.
+        // Each pod has a copy of the launcher, and unpacked relocations would be 5% of its size.
         println!("cargo::rustc-link-arg-bins=-Wl,-z,pack-relative-relocs");
-        // The index for unwinding. A panic aborts, and names of functions are stripped.
+        // The unwind index is of no use: panics abort, and symbols are stripped.
         println!("cargo::rustc-link-arg-bins=-Wl,--no-eh-frame-hdr");
     }
 }

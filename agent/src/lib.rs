@@ -14,10 +14,12 @@
 //! - `hook`: the preStop hook of that container;
 //! - `upgrade_check`: the etcd chart's Helm hook, which runs in a pod of its own.
 //!
-//! They share the others. `etcd`, `kubernetes`, `net` and `volume` do the I/O, and `socket` connects the pod's containers. `pod`
-//! reads the pod's settings, `process` has the runtime and the log, and `wording` fits messages to their reader.
+//! They share the others. `etcd`, `kubernetes`, `net` and `volume` do the I/O, and `socket` connects the pod's
+//! containers. `pod` reads the pod's settings, `process` has the runtime and the log, and `wording` fits messages to
+//! their reader.
 //!
-//! `muster-launcher` is copied into each pod, so it must stay small. The linker leaves out what the launcher and the hook do not use.
+//! `muster-launcher` is copied into each pod, so it must stay small. The linker leaves out what the launcher and the
+//! hook do not use.
 
 mod cli;
 mod etcd;
@@ -40,7 +42,7 @@ pub use cli::Options;
 pub use launcher::program::run_beside_etcd;
 use process::{logs, runtime};
 
-/// Plays the role that the command line names, to its end.
+/// Runs the `muster-agent` subcommand in `options`.
 #[must_use]
 pub fn run(options: Options) -> ExitCode {
     logs::install(&options.log, options.log_format);
@@ -48,7 +50,7 @@ pub fn run(options: Options) -> ExitCode {
 }
 
 fn start(options: Options) -> anyhow::Result<ExitCode> {
-    // Before any runtime: the parent stays as small as it can.
+    // The supervisor starts no async runtime, to save memory.
     if matches!(options.command, Command::Serve) {
         sidecar::supervise::supervise(&["serve-worker".into()])?;
         return Ok(ExitCode::SUCCESS);
@@ -72,7 +74,7 @@ async fn play(command: Command) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Has every connection with TLS use the same cryptography.
+/// Installs ring as the crypto provider for all TLS connections.
 fn use_ring() -> anyhow::Result<()> {
     let installed = rustls::crypto::ring::default_provider().install_default();
     installed.map_err(|_| anyhow::anyhow!("a TLS provider is already installed"))

@@ -1,4 +1,4 @@
-//! The agent's program.
+//! The `muster-agent` executable.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `muster-launcher etcdctl`, with a script in the place of etcdctl.
+//! Tests of `muster-launcher etcdctl`, with a script as etcdctl.
 
 #[cfg(test)]
 mod tests {

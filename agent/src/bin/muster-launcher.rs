@@ -1,4 +1,4 @@
-//! The program in etcd's container: its process 1, and its preStop hook.
+//! The executable in the etcd container. It runs as PID 1 and as the preStop hook.
 
 use std::process::ExitCode;
 

@@ -1,8 +1,8 @@
-//! The local etcd, asked by `etcdctl`, which etcd's image has beside etcd.
+//! Transfers leadership away from the local etcd, with the `etcdctl` of the etcd image.
 //!
-//! The hook is part of the launcher's executable, and a client with TLS of its own would make that twice as large in every pod,
-//! for the one case in which a pod ends without an agent. An image without `etcdctl` is no failure: etcd hands leadership on
-//! itself when it ends.
+//! The hook is part of the launcher's executable. A built-in TLS client would double its size in every pod, and is
+//! needed only if a pod terminates without an agent. A missing `etcdctl` is not an error, because etcd transfers
+//! leadership itself when it shuts down.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -15,7 +15,7 @@ use tokio::process::Command;
 use crate::pod::environment::Reader;
 use crate::pod::{etcd_image, root_password};
 
-/// Time that a command gets: a pod that ends waits for it.
+/// The timeout is short because each command delays the pod's termination.
 const TIMEOUT: &str = "--command-timeout=2s";
 
 /// `etcdctl` with the settings of this pod.
@@ -51,7 +51,7 @@ struct Header {
 }
 
 impl Etcdctl {
-    /// The one beside `etcd`, with the certificates that the environment names.
+    /// Uses the `etcdctl` next to `etcd` or in `PATH`, with the certificates that the environment names.
     pub(crate) fn beside(etcd: &Path) -> Self {
         let plain = || vec![("endpoints", format!("http://localhost:{CLIENT_PORT}"))];
         let flags = etcd_image::etcdctl_tls_flags().unwrap_or_else(plain).into_iter();
@@ -62,8 +62,8 @@ impl Etcdctl {
         }
     }
 
-    /// Hands leadership to the voter of the lowest seat that answers: that seat is wanted if any is. True if the local etcd had
-    /// it and another one took it.
+    /// Transfers leadership to the responding voter with the lowest seat, which is wanted if any seat is. Returns true
+    /// if the local etcd was the leader and the transfer succeeded.
     pub(crate) async fn hand_over(&self) -> bool {
         let own = self.statuses(&[]).await;
         let Some(own) = own.first().filter(|own| own.leads()) else {
@@ -82,17 +82,17 @@ impl Etcdctl {
         false
     }
 
-    /// The answers of those that answer.
+    /// The status of each endpoint that responds.
     async fn statuses(&self, of: &[&str]) -> Vec<PrintedStatus> {
         let command = [&["endpoint", "status", "--write-out=json"], of].concat();
-        // It fails if one of them does not answer, and prints the others.
+        // If an endpoint does not respond, etcdctl fails but still prints the others.
         let output = self.run(&command).await;
         output
             .and_then(|(_, text)| serde_json::from_slice(&text).ok())
             .unwrap_or_default()
     }
 
-    /// True if it succeeded, and what it printed; `None` if it could not be run.
+    /// Returns whether the command succeeded, and its stdout. `None` if it could not be run.
     async fn run(&self, arguments: &[&str]) -> Option<(bool, Vec<u8>)> {
         let mut command = Command::new(&self.program);
         command.args(arguments).args(&self.settings);
@@ -120,7 +120,7 @@ impl PrintedStatus {
     }
 }
 
-/// The IDs of the voters that follow `leader`, by their seats.
+/// The IDs of the voters that follow `leader`, sorted by seat.
 fn successors(leader: &PrintedStatus, mut all: Vec<PrintedStatus>) -> Vec<u64> {
     let own = &leader.status.header;
     all.retain(|PrintedStatus { status, .. }| {
@@ -131,7 +131,7 @@ fn successors(leader: &PrintedStatus, mut all: Vec<PrintedStatus>) -> Vec<u64> {
     all.iter().map(|answer| answer.status.header.member_id).collect()
 }
 
-/// The number at the end of the first label of a URL's host. Those without one come last.
+/// The ordinal in the first label of a URL's host. `u32::MAX` if there is none, so that the URL sorts last.
 fn seat(url: &str) -> u32 {
     let host = url.split_once("://").map_or(url, |(_, host)| host);
     let label = host.split(['.', ':']).next();
@@ -143,7 +143,7 @@ fn seat(url: &str) -> u32 {
 mod tests {
     use super::*;
 
-    /// The output of etcd 3.5 to 3.7, but for what is not read here.
+    /// The output of etcd 3.5 to 3.7, without most of the unused fields.
     fn printed(url: &str, member: u64, leader: u64, more: &str) -> PrintedStatus {
         let text = format!(
             r#"[{{"Endpoint":"{url}","Status":{{"header":{{"cluster_id":10101560796677756362,"member_id":{member},"revision":1}},"version":"3.5.21","leader":{leader}{more}}}}}]"#
@@ -163,14 +163,14 @@ mod tests {
             follower(2, 3),
             leader.clone(),
             printed(&url(1), 4, 10_221_683_743_416_816_908, r#","isLearner":true"#),
-            // It follows another one, or nobody.
+            // This member follows another leader.
             printed(&url(3), 5, 7, ""),
         ];
         assert_eq!(successors(&leader, all), [3, 1, 2]);
     }
 
     #[tokio::test]
-    async fn an_image_without_etcdctl_is_no_failure() {
+    async fn a_missing_etcdctl_is_tolerated() {
         let folder = tempfile::tempdir().unwrap();
         let missing = Etcdctl {
             program: folder.path().join(ETCDCTL),

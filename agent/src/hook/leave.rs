@@ -1,10 +1,9 @@
-//! `muster-launcher leave`: the hook that runs before etcd's container is stopped.
+//! `muster-launcher leave`: the preStop hook of the etcd container.
 //!
-//! It asks the agent and waits. The agent knows whether the end of this pod means that
-//! the member leaves; most ends do not. A terminating pod's agent is not always restarted,
-//! so when it stays silent the hook does what it can by itself, and lets etcd serve for a
-//! while: long enough for the other seats' agents to remove a member that is not wanted.
-//! It never outlives its deadline: etcd gets its signal only after the hook.
+//! The hook notifies the agent and waits. The agent decides whether the member leaves the cluster; on most terminations
+//! it stays. The agent of a terminating pod is not always restarted. If it does not respond, the hook runs a fallback
+//! and keeps etcd serving long enough for other agents to remove an unwanted member. The hook always exits by its
+//! deadline, because etcd gets SIGTERM only afterwards.
 
 use std::future::Future;
 use std::path::{Path, PathBuf};
@@ -16,23 +15,22 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::socket::protocol::{self, FromAgent, LEAVE_SIGN_OF_LIFE, Lines, SOCKET, ToAgent};
 
-/// Time by which the agent beside the leader, or its deputy after it, has removed a member that should leave
-/// by itself.
+/// How long the leader's agent, or else a fallback agent, takes to remove a member that fails to leave by itself.
 const OTHERS: Duration = timing::TIME_TO_LEAVE
     .saturating_add(timing::TIME_TO_DEPUTISE)
     .saturating_add(timing::FRESHNESS);
 
-/// The agent's socket, and the hook's patience.
+/// The agent's socket and the hook's timeouts.
 #[derive(Debug, Clone)]
 pub(crate) struct LeaveConfig {
     pub(crate) socket: PathBuf,
-    /// Time after which the hook ends, whatever was achieved.
+    /// The limit on the hook's total run time.
     pub(crate) deadline: Duration,
-    /// Time for which a missing agent is asked again.
+    /// How long to retry connecting to the agent before the fallback starts.
     pub(crate) agent_wait: Duration,
-    /// Silence after which an agent is taken to hang.
+    /// How long a connected agent may send nothing before it is considered hung.
     pub(crate) silence: Duration,
-    /// Time after that for which etcd serves on, and the agent may come back.
+    /// How long the fallback keeps etcd serving. The agent can still reconnect in this time.
     pub(crate) patience: Duration,
 }
 
@@ -48,26 +46,26 @@ impl Default for LeaveConfig {
     }
 }
 
-/// The end of the hook. None of them is a failure to the kubelet.
+/// The hook's outcome. The hook exits with 0 in every case.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum LeaveEnd {
-    /// The agent says that nothing is left to do.
+    /// The agent released the hook.
     Done {
         /// True if the member left the cluster.
         left: bool,
-        /// The sentence that says so.
+        /// The agent's explanation.
         why: String,
     },
-    /// The agent did not answer, and the hook did what it could.
+    /// The agent did not respond, so the hook ran the fallback.
     WithoutAgent,
     /// The deadline passed.
     Deadline,
 }
 
-/// Asks the agent to leave, passes to `say` each sentence that says what it waits for, and returns when it is done.
+/// Sends the agent a leave request and waits for the outcome. Passes each new progress message to the callback.
 ///
-/// `without_agent` is for when the agent is not there. The hook ends with it, or when an agent that
-/// has come back is done, or when patience or time is up.
+/// If the agent does not respond, `without_agent` runs. The hook then returns when that fallback finishes, a restarted
+/// agent releases the hook, or a timeout expires.
 pub(crate) async fn leave<F, Fut>(config: LeaveConfig, mut say: impl FnMut(&str), without_agent: F) -> LeaveEnd
 where
     F: FnOnce() -> Fut,
@@ -90,13 +88,14 @@ where
     timeout(config.deadline, work).await.unwrap_or(LeaveEnd::Deadline)
 }
 
-/// Asks until the agent is done; `None` if it was not heard for `wait`, or for too long later.
+/// Repeats the request until the agent releases the hook. `None` if the agent does not respond within `wait`, or stops
+/// responding later.
 async fn ask(config: &LeaveConfig, wait: Duration, say: &mut impl FnMut(&str)) -> Option<(bool, String)> {
     let mut give_up = Instant::now() + wait;
     let mut said = String::new();
     loop {
         if let Ok(Ok(mut lines)) = timeout_at(give_up, connect(&config.socket)).await {
-            // The write half must stay: closing it would be this hook's end.
+            // Keep the write half open: the agent treats EOF as the hook's exit.
             while let Ok(Some(message)) = timeout(config.silence, lines.0.next()).await {
                 give_up = give_up.max(Instant::now() + config.agent_wait);
                 match message {
@@ -151,7 +150,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_agent_is_asked_and_each_reason_said_once() {
+    async fn each_progress_message_is_printed_once() {
         let (_dir, path) = socket();
         let mut server = listen(&path).unwrap();
         let agent = async {
@@ -175,7 +174,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_agent_that_dies_and_comes_back_is_asked_again() {
+    async fn the_request_is_repeated_after_an_agent_restart() {
         let (_dir, path) = socket();
         let mut server = listen(&path).unwrap();
         let agent = async {
@@ -203,7 +202,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn without_an_agent_the_hook_does_it_itself() {
+    async fn the_fallback_runs_without_an_agent() {
         let (_dir, path) = socket();
         let began = Instant::now();
         let done = Cell::new(false);
@@ -214,7 +213,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn etcd_serves_on_for_a_while_without_an_agent() {
+    async fn etcd_keeps_serving_for_a_while_without_an_agent() {
         let (_dir, path) = socket();
         let began = Instant::now();
         let config = LeaveConfig {
@@ -251,7 +250,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_agent_that_hangs_is_not_waited_for_to_the_end() {
+    async fn a_hung_agent_times_out_before_the_deadline() {
         let (_dir, path) = socket();
         let _hung = std::os::unix::net::UnixListener::bind(&path).unwrap();
         let began = Instant::now();
@@ -261,7 +260,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_deadline_holds_even_while_the_agent_talks() {
+    async fn the_deadline_applies_despite_heartbeats() {
         let (_dir, path) = socket();
         let mut server = listen(&path).unwrap();
         let began = Instant::now();
@@ -276,7 +275,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_deadline_cuts_off_what_is_done_without_the_agent() {
+    async fn the_deadline_cancels_the_fallback() {
         let (_dir, path) = socket();
         let began = Instant::now();
         let end = leave(config(path), |_| {}, std::future::pending).await;

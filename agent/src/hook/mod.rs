@@ -1,7 +1,7 @@
-//! The preStop hook of etcd's container: `muster-launcher leave`.
+//! The preStop hook of the etcd container: `muster-launcher leave`.
 //!
-//! [`leave`] asks the agent and waits; [`without_agent`] is for when there is no agent to ask. Only the
-//! latter speaks to etcd, by [`etcdctl`].
+//! [`leave`] notifies the agent and waits. [`without_agent`] is the fallback if the agent does not respond. Only the
+//! fallback contacts etcd, and it uses [`etcdctl`] to transfer leadership.
 
 mod etcdctl;
 pub(crate) mod leave;
@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 use self::leave::LeaveEnd;
 
-/// Asks the agent, or does without, until the pod may end. `etcd` is the path of its executable.
+/// Runs the hook until the pod may terminate. `etcd` is the path of the etcd executable.
 pub(crate) async fn play(etcd: PathBuf) {
     let say = |line: &str| eprintln!("{line}");
     let without_agent = || without_agent::serve_on(etcdctl::Etcdctl::beside(&etcd));

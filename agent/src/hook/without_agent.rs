@@ -1,10 +1,9 @@
-//! The stop hook of a pod whose agent is not there.
+//! The preStop hook's fallback for when the agent does not respond.
 //!
-//! The hook's process cannot know whether its seat is wanted: only the agent's container has a token
-//! for the API server, and what other agents answer without one is no proof (any pod may have their
-//! address by now). So it removes nobody. It hands leadership on and lets etcd serve for a while: an
-//! agent that comes back decides as always, and if the seat is not wanted, the agent beside the
-//! leader removes its member meanwhile, with everything that such a step needs.
+//! The hook cannot know whether its seat is wanted. Only the agent container has a service account token, and an
+//! unauthenticated response from another agent proves nothing, because any pod may have its IP address by now. So the
+//! hook never removes a member. It transfers leadership and keeps etcd serving for a while. If the agent restarts, it
+//! decides as usual. Otherwise the leader's agent removes an unwanted member, with all the usual safety checks.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -15,16 +14,16 @@ use tokio::time::{Instant, sleep};
 use super::etcdctl::Etcdctl;
 use crate::net::http_get::http_get;
 
-/// Time that the local etcd gets to answer.
+/// The timeout of a health check of the local etcd.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
-/// Interval between two looks at it.
+/// The interval between health checks.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-/// Looks without an answer after which it is taken not to serve.
+/// The number of consecutive checks without a response after which etcd is considered stopped.
 const SILENT: u32 = 3;
-/// Interval between two attempts to hand leadership on.
+/// The interval between attempts to transfer leadership.
 const HAND_OVER_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Hands leadership on, and returns when the local etcd has stopped serving.
+/// Transfers leadership, and returns when the local etcd has stopped serving.
 pub(crate) async fn serve_on(etcdctl: Etcdctl) {
     let etcd = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
     let (mut silent, mut due) = (0, Some(Instant::now()));
@@ -33,7 +32,7 @@ pub(crate) async fn serve_on(etcdctl: Etcdctl) {
             Ok(_) => silent = 0,
             Err(_) => silent += 1,
         }
-        // Once: two pods that end would hand it to each other and back.
+        // Transfer only once, or two terminating pods would pass leadership back and forth.
         if silent == 0 && due.is_some_and(|at| at <= Instant::now()) {
             let done = etcdctl.hand_over().await;
             due = (!done).then(|| Instant::now() + HAND_OVER_INTERVAL);

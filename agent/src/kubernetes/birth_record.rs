@@ -1,4 +1,4 @@
-//! The birth record: its reads, and its writes by compare-and-swap.
+//! Reads the birth record, and updates it by compare-and-swap.
 
 mod revisions;
 mod rollback;
@@ -18,39 +18,38 @@ use muster_membership::{Birth, BirthPhase, ClusterId, Seat};
 
 use super::Kubernetes;
 
-/// Time that a write gets. The outcome of one without an answer is learnt by reading again.
+/// After a write times out, the next read shows whether it was applied.
 const WRITE_TIMEOUT: Duration = Duration::from_millis(2_500);
 
-/// The birth record, with the version that was read last: every write is a compare-and-swap on it.
+/// Access to the birth record. Every update is a compare-and-swap against the version that was last read.
 #[derive(Debug)]
 pub(crate) struct BirthStore {
     api: Kubernetes,
     last: Mutex<Option<ConfigMap>>,
-    /// The record as it was when it was there last.
+    /// The last record that was read. It is kept if the ConfigMap is deleted.
     known: Mutex<Option<BirthRecord>>,
-    /// The highest revision that this agent has seen on any seat. Every write notes it in the record.
+    /// The highest revision that this agent has seen on any seat. Every write takes it into account.
     highest_revision: AtomicU64,
 }
 
-/// The cause for which the record could not be read or written.
+/// Why the record could not be read or written.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BirthFailure {
-    /// The API server did not answer, or refused.
+    /// The request to the API server failed.
     #[error(transparent)]
     Kube(#[from] kube::Error),
-    /// The API server said nothing for too long; the write may have been carried out.
+    /// The write timed out. It may still have been applied.
     #[error("the API server did not respond in time")]
     Silent,
-    /// The object is no birth record.
+    /// The ConfigMap is not a valid birth record.
     #[error(transparent)]
     Record(#[from] muster_api::protocol::birth::BirthError),
-    /// The record changed in between, so that the write no longer makes sense.
+    /// The record has changed, and the write's precondition no longer holds.
     #[error("the birth record has changed: {0}")]
     Changed(&'static str),
 }
 
 impl BirthStore {
-    /// A store that has read nothing yet.
     pub(crate) fn new(api: Kubernetes) -> Self {
         Self {
             api,
@@ -60,10 +59,10 @@ impl BirthStore {
         }
     }
 
-    /// Reads the record afresh.
+    /// Reads the record from the API server.
     ///
     /// # Errors
-    /// No answer, or not a record.
+    /// The request failed, or the record is invalid.
     pub(crate) async fn read(&self) -> Result<Option<Birth>, BirthFailure> {
         let name = self.api.config.names().birth_record();
         let object = self.api.config_maps.get_opt(&name).await?;
@@ -83,11 +82,13 @@ impl BirthStore {
         self.known.lock().is_ok_and(|known| known.as_ref().is_some_and(lists))
     }
 
-    /// Claims the record that was read last, or takes over the claim of `token`, which this seat's last volume had. With
-    /// `operated` there is an operator, which notes in the record whether pods are to have TLS, and replaces those that differ.
+    /// Writes a bootstrap claim, or takes over the one with `token` from this seat's previous volume.
+    ///
+    /// `operated` means that an operator manages the cluster. The operator writes the TLS mode to the record, and
+    /// replaces pods that have another mode.
     ///
     /// # Errors
-    /// Another seat was faster, or no answer.
+    /// Another seat claimed the record first, the TLS mode differs, or the request failed.
     pub(crate) async fn claim(
         &self,
         token: &str,
@@ -109,7 +110,7 @@ impl BirthStore {
                 return Err(BirthFailure::Changed("it is already claimed"));
             }
             let transport = self.api.config.certificates.transport();
-            // The URL of the first member stays in its data.
+            // The founder's peer URL, including its scheme, is persisted in its data.
             if operated && record.transport != transport {
                 return Err(BirthFailure::Changed(
                     "the TLS mode differs, so this pod must be replaced",
@@ -144,11 +145,11 @@ impl BirthStore {
         .await
     }
 
-    /// Claims the record for a cluster that goes on from the data of the cluster `before` on this seat's volume: by order, or
-    /// because the spec takes over volumes that came from elsewhere.
+    /// Claims the record for a new cluster that starts from this volume's data of the cluster `before`. Either a
+    /// recovery was requested, or the spec adopts existing volumes.
     ///
     /// # Errors
-    /// Nobody asks for it any more, or no answer.
+    /// The recovery or adoption is no longer requested, or the write failed.
     pub(crate) async fn claim_recovery(&self, claim: Claim, before: ClusterId) -> Result<(), BirthFailure> {
         let transport = self.api.config.certificates.transport();
         let pod = &self.api.config.pod;
@@ -158,7 +159,7 @@ impl BirthStore {
             let is_back = record.predecessors.last() == Some(&before) && record.is_given_up();
             let adopts = record.adopts && record.effective().phase == Founding::Unclaimed;
             let predecessors = match (record.recover.is_some(), is_present || is_back) {
-                // The one that was given up may still run somewhere: it ends for this one, too.
+                // The abandoned cluster may still be running, so the new cluster must supersede it too.
                 (true, true) if is_back => {
                     let (last, earlier) = record.predecessors.split_last().unwrap_or((&before, &[]));
                     [earlier, &record.abandoned.into_iter().collect::<Vec<_>>(), &[*last]].concat()
@@ -180,10 +181,10 @@ impl BirthStore {
         .await
     }
 
-    /// Notes that the cluster begins that `volume` has claimed, as the successor of another one.
+    /// Records that the successor cluster that `volume` claimed is starting.
     ///
     /// # Errors
-    /// The claim was taken back, or no answer.
+    /// The bootstrap claim was withdrawn, or the request failed.
     pub(crate) async fn begin_recovery(&self, volume: &str) -> Result<(), BirthFailure> {
         self.write(|record| match &record.phase {
             Founding::Claimed(claim) if claim.volume.as_deref() == Some(volume) => {
@@ -194,11 +195,12 @@ impl BirthStore {
         .await
     }
 
-    /// Makes the record that of the cluster before again, if `volume` has claimed to succeed it, its successor has not begun, or a
-    /// person has given that up; and takes back an order that nobody has followed. What is on its way to the record has no effect then.
+    /// Cancels a recovery. Points the record back at the previous cluster if `volume` holds the bootstrap claim, the
+    /// successor has not started, or an administrator has abandoned it. Also clears a pending recovery request. Writes
+    /// that are still in flight then fail their compare-and-swap.
     ///
     /// # Errors
-    /// No answer, or the record has changed.
+    /// The request failed, or the record has changed.
     pub(crate) async fn withdraw_recovery(&self, volume: &str) -> Result<(), BirthFailure> {
         let namespace = Some(self.api.config.namespace.clone());
         let last = self.last.lock().ok().and_then(|last| last.clone());
@@ -207,7 +209,7 @@ impl BirthStore {
         let open = matches!(record.phase, Founding::Claimed(_)) && !record.begun;
         let last = record.predecessors.last();
         let before = last.filter(|_| mine || open || record.is_given_up());
-        // It may have begun where nobody sees it, and has to end when it comes back.
+        // The abandoned cluster may have started on an unreachable node, and must stop when that node returns.
         let given_up = record.cluster_id().filter(|_| record.is_given_up());
         let next = match before {
             Some(cluster_id) => BirthRecord {
@@ -234,10 +236,10 @@ impl BirthStore {
         self.write(|_| Ok(next)).await
     }
 
-    /// Gives the claim of `volume` back: the founder's next volume may take it over.
+    /// Releases the bootstrap claim of `volume`, so that the founder's next volume can take it over.
     ///
     /// # Errors
-    /// No answer, or the claim is another volume's.
+    /// The request failed, or another volume holds the bootstrap claim.
     pub(crate) async fn return_claim(&self, volume: &str) -> Result<(), BirthFailure> {
         self.write(|record| match record.phase.clone() {
             Founding::Claimed(claim) if claim.volume.as_deref() == Some(volume) => Ok(BirthRecord {
@@ -249,11 +251,11 @@ impl BirthStore {
         .await
     }
 
-    /// Notes in the record that the claimed cluster has formed, and from which data. The founder's volume says that, since
-    /// the spec may have changed after the data was made.
+    /// Records that the claimed cluster has formed, and from which data. `source` comes from the founder's volume,
+    /// because the spec may have changed since the restore.
     ///
     /// # Errors
-    /// No answer, or the record is not of a claimed cluster.
+    /// The request failed, or the record is not claimed.
     pub(crate) async fn mark_formed(
         &self,
         source: Option<SnapshotSource>,
@@ -268,7 +270,7 @@ impl BirthStore {
                 begun: false,
                 snapshot: source.as_ref().map(|source| source.source.clone()),
                 restored_from: source,
-                // Members that run elsewhere belong to the cluster before.
+                // After a recovery, the external members belong to the previous cluster.
                 joins: record
                     .joins
                     .clone()
@@ -283,11 +285,11 @@ impl BirthStore {
         .await
     }
 
-    /// Writes a record of a formed cluster where there is none, or an unclaimed one. A lost one of the same cluster comes back as it
-    /// was: with the members elsewhere that it joins, and with the clusters whose place it has taken.
+    /// Records a formed cluster if the record is missing or unclaimed. A deleted record of the same cluster is restored
+    /// as last read, including its external members and its predecessors.
     ///
     /// # Errors
-    /// No answer, or the record names a cluster already.
+    /// The request failed, or the record already names a cluster.
     pub(crate) async fn republish(&self, cluster: ClusterId, own_token_key: Option<HexId>) -> Result<(), BirthFailure> {
         let missing = self.last.lock().is_ok_and(|last| last.is_none());
         let namespace = Some(self.api.config.namespace.clone());
@@ -299,7 +301,7 @@ impl BirthStore {
             let mut known = known
                 .filter(|known| known.cluster_id() == Some(cluster_id))
                 .unwrap_or_else(|| BirthRecord::formed("", cluster_id));
-            // A rollback may have been canceled since, and members that had stopped may run.
+            // The rollback may have been canceled since, and the stopped members may be running again.
             known.unknown.retain(|key, _| key != REQUEST && key != PROGRESS);
             let record = BirthRecord {
                 namespace,
@@ -327,7 +329,7 @@ impl BirthStore {
                 ),
                 ..ConfigMap::default()
             };
-            // Not a plain create: a Role can allow that only for all names, this one for one name.
+            // Use server-side apply: RBAC can restrict it to one resource name, unlike a plain create.
             let apply = kube::api::PatchParams::apply(muster_api::protocol::names::LEADER_MANAGER);
             let body = serde_json::json!({
                 "apiVersion": "v1", "kind": "ConfigMap", "metadata": object.metadata, "data": object.data,
@@ -369,7 +371,7 @@ impl BirthStore {
     }
 }
 
-/// The agent does nothing else while it writes, so it waits for no answer for long.
+/// Applies [`WRITE_TIMEOUT`], because a write blocks the agent's main loop.
 async fn in_time<T>(write: impl Future<Output = Result<T, kube::Error>>) -> Result<(), BirthFailure> {
     tokio::time::timeout(WRITE_TIMEOUT, write)
         .await
@@ -381,7 +383,7 @@ fn parse(object: &ConfigMap) -> Result<BirthRecord, BirthFailure> {
     Ok(BirthRecord::from_data(&object.data.clone().unwrap_or_default())?)
 }
 
-/// The record as the core knows it, read in `namespace` at `now`.
+/// Converts the record to the core's type. It was read in `namespace` at `now`.
 fn seen(record: &BirthRecord, namespace: &str, now: Timestamp) -> Birth {
     Birth {
         phase: match record.phase {

@@ -1,8 +1,8 @@
-//! The connection to the API server: one that says nothing for long is given up.
+//! The API server client. It drops connections that stay silent for too long.
 //!
-//! It is put together here. The usual client of the library also reads kubeconfigs and runs programs for credentials: no pod
-//! has these, and the code for them would be a fourth of this program. The kubelet renews the token and the authorities, so
-//! they are read for each request, and for each connection.
+//! The client is assembled here because kube's default client also supports kubeconfigs and exec credential plugins. A
+//! pod needs neither, and they would be 25% of the executable. The kubelet rotates the token and the CA bundle, so the
+//! token is read for each request and the bundle for each connection.
 
 use std::future::ready;
 use std::path::{Path, PathBuf};
@@ -33,16 +33,16 @@ use tower::{BoxError, Service, ServiceBuilder};
 use super::clock::ApiClock;
 use crate::net::request_counts::RequestCounts;
 
-/// Time without a byte after which a connection is taken for dead. An API server sends a bookmark on each watch once a
-/// minute (kube-apiserver's `defaultBookmarkFrequency`), so a watch that lives is never silent for so long, and no
-/// request is needed to find out.
+/// The read timeout after which a connection is considered dead. The API server sends a bookmark on each watch once a
+/// minute (kube-apiserver's `defaultBookmarkFrequency`), so a healthy watch never times out and needs no extra
+/// requests.
 const SILENCE: Duration = Duration::from_secs(90);
 
-/// A client with the settings of the pod, or of the API server at `server`, which asks for no credentials; `clock` hears its
-/// answers, and `counts` has their HTTP status as `code`, or `none`.
+/// Creates an in-cluster client, or a client without credentials for `server`. Each response updates `clock`. `counts`
+/// counts requests by the label `code`, which is the HTTP status or `none`.
 ///
 /// # Errors
-/// The pod has no address of the API server, or no service account.
+/// The pod lacks the API server's address or a service account.
 pub(crate) fn connect(server: Option<&Uri>, clock: &ApiClock, counts: &RequestCounts) -> anyhow::Result<Client> {
     let config = match server {
         Some(url) => Config::new(url.clone()),
@@ -60,7 +60,7 @@ fn client(config: Config, silence: Duration, clock: ApiClock, counts: RequestCou
     connector.set_connect_timeout(config.connect_timeout);
     connector.set_write_timeout(config.write_timeout);
     connector.set_read_timeout(Some(silence));
-    // The time counts from the request, and not from when a connection that is used again fell idle.
+    // On a reused connection, measure the timeout from the request and not from the start of the idle period.
     connector.set_reset_reader_on_write(true);
     let token = config.auth_info.token_file.map(PathBuf::from);
     let service = ServiceBuilder::new()
@@ -82,7 +82,8 @@ fn client(config: Config, silence: Duration, clock: ApiClock, counts: RequestCou
     Client::new(service, config.default_namespace)
 }
 
-/// Adds the token in `file`. Without one the API server refuses, and what it says becomes the seat's sentence.
+/// Adds the bearer token from `file`. If that fails, the API server rejects the request, and its error appears in the
+/// seat's status message.
 fn with_token(mut request: Request<Body>, file: Option<&Path>) -> Request<Body> {
     let Some(file) = file else { return request };
     let token = std::fs::read_to_string(file).context("cannot read the file");
@@ -103,7 +104,7 @@ fn with_token(mut request: Request<Body>, file: Option<&Path>) -> Request<Body> 
 #[derive(Clone)]
 struct Connector {
     http: HttpConnector,
-    /// The file with the authorities of its certificate.
+    /// The path of the API server's CA bundle.
     authorities: Option<PathBuf>,
 }
 
@@ -151,7 +152,7 @@ mod tests {
     use crate::kubernetes::mock_api::config;
     use crate::kubernetes::{Kubernetes, WorkloadReader};
 
-    /// Answers a list, and begins the answer to a watch without ever going on with it; tells of each request.
+    /// Serves lists, and leaves watches hanging after the headers. Sends each request line to `requests`.
     async fn answer(mut stream: TcpStream, requests: mpsc::UnboundedSender<String>) -> std::io::Result<()> {
         let mut text = vec![0; 4_096];
         loop {
@@ -176,7 +177,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_watch_that_says_nothing_is_begun_again() {
+    async fn a_silent_watch_is_restarted() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (sender, mut requests) = mpsc::unbounded_channel();
@@ -205,7 +206,7 @@ mod tests {
         assert!(counts.family().get(&[("code", "200".to_owned())]).unwrap().get() >= watches as u64);
     }
 
-    /// An authority, and the settings of a server with a certificate of it.
+    /// A CA certificate, and a server configuration with a certificate that the CA signed.
     fn authority() -> (String, rustls::ServerConfig) {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -221,7 +222,7 @@ mod tests {
         )
     }
 
-    /// Answers one request; returns the token in it, if the client trusts the server.
+    /// Serves one request and returns its token. `None` if the client does not trust the server.
     async fn token(listener: &TcpListener, server: &rustls::ServerConfig) -> Option<String> {
         let stream = listener.accept().await.unwrap().0;
         let acceptor = TlsAcceptor::from(Arc::new(server.clone()));
@@ -239,7 +240,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_token_and_an_authority_that_the_kubelet_renews_count_from_then_on() {
+    async fn a_rotated_token_and_ca_take_effect() {
         _ = crate::use_ring();
         let folder = tempfile::tempdir().unwrap();
         let file = |name: &str| folder.path().join(name);

@@ -1,5 +1,7 @@
-//! The API server's clock, as its answers tell it. No membership decision rests on it. It explains a member that refuses
-//! valid certificates, and it is the one clock from which all restored clusters take their revision.
+//! Tracks the API server's clock through the `Date` header of its responses.
+//!
+//! No membership decision depends on it. It explains why a member rejects valid certificates, and it is the common
+//! clock from which restored clusters derive their first revision.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -9,10 +11,10 @@ use hyper::header::DATE;
 use k8s_openapi::jiff::Timestamp;
 use k8s_openapi::jiff::fmt::rfc2822;
 
-/// Seconds of difference that are worth telling.
+/// The smallest skew that is reported, in seconds.
 const NOTABLE: i64 = 60;
-/// Pause between two changes of what is told. API servers may have different clocks, and each change is a write that one of
-/// them answers.
+/// The minimum interval between changes of the reported skew. API servers may disagree on the time, and each change
+/// causes a status write whose response could change the skew again.
 const PAUSE: Duration = Duration::from_secs(300);
 
 /// The difference between this machine's clock and the API server's.
@@ -24,7 +26,7 @@ struct Skew {
     /// Seconds by which this machine's clock is ahead.
     ahead: i64,
     changed: Option<Instant>,
-    /// The time in the last answer, and the moment at which that came.
+    /// The `Date` of the last response, and when that response arrived.
     heard: Option<(Timestamp, Instant)>,
 }
 
@@ -35,14 +37,14 @@ impl ApiClock {
         (ahead.abs() >= NOTABLE).then_some(ahead)
     }
 
-    /// The API server's time, up to a second behind; this machine's before the first answer.
+    /// The API server's time, up to 1 s behind. Before the first response, the local time.
     pub(crate) fn now(&self) -> Timestamp {
         let heard = self.told().heard;
         let now = heard.and_then(|(time, at)| time.checked_add(at.elapsed()).ok());
         now.unwrap_or_else(Timestamp::now)
     }
 
-    /// Notes the time in the headers of an answer that came `now`.
+    /// Records the `Date` header of a response that arrived at `now`.
     pub(super) fn hear(&self, headers: &HeaderMap, now: Timestamp, at: Instant) {
         let date = headers.get(DATE).and_then(|date| date.to_str().ok());
         let Some(date) = date.and_then(|date| rfc2822::parse(date).ok()) else {
@@ -51,7 +53,7 @@ impl ApiClock {
         let ahead = now.as_second() - date.timestamp().as_second();
         let mut told = self.told();
         let rests = told.changed.is_some_and(|changed| at.duration_since(changed) < PAUSE);
-        // A second more or less is no news.
+        // Ignore small fluctuations.
         if !rests && (ahead - told.ahead).abs() >= NOTABLE / 2 {
             (told.ahead, told.changed) = (ahead, Some(at));
         }
@@ -69,7 +71,7 @@ mod tests {
 
     use super::*;
 
-    /// Hears answers, each with the seconds ahead and the time since the one before; returns what is told after each.
+    /// The reported skew after each response. A response is given as its skew and the time since the previous one.
     fn told(answers: &[(i64, Duration)]) -> Vec<Option<i64>> {
         let (clock, mut at) = (ApiClock::default(), Instant::now());
         let now: Timestamp = "2026-12-20T10:00:00Z".parse().unwrap();
@@ -85,14 +87,14 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_is_told_once_it_is_a_minute_off() {
+    fn skew_is_reported_from_one_minute() {
         let of = |seconds: &[i64]| told(&seconds.iter().map(|ahead| (*ahead, PAUSE)).collect::<Vec<_>>());
         assert_eq!(of(&[0, 29, 3600, 3601, 0]), [None, None, Some(3600), Some(3600), None]);
         assert_eq!(of(&[-3600, 1]), [Some(-3600), None]);
     }
 
     #[test]
-    fn api_servers_that_disagree_make_no_news_of_each_answer() {
+    fn api_servers_that_disagree_do_not_make_the_skew_flap() {
         let answers: Vec<_> = (0..300).map(|n| (n % 2 * 120, Duration::from_secs(1))).collect();
         let mut told = told(&answers);
         told.dedup();
@@ -100,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn the_time_is_the_api_servers_whatever_this_machine_says() {
+    fn now_follows_the_api_servers_clock() {
         let clock = ApiClock::default();
         let headers = HeaderMap::from_iter([(DATE, "Sat, 01 Jan 2000 00:00:00 GMT".parse().unwrap())]);
         clock.hear(&headers, Timestamp::now(), Instant::now());

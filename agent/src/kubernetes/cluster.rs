@@ -1,7 +1,7 @@
-//! The EtcdCluster, as agents read it: the few fields of the status that agents decide by.
+//! Decodes the few fields of the EtcdCluster's status that agents need.
 //!
-//! Nothing else is decoded. A spec with a word of a later release keeps no agent from reading the cluster's ID, and no
-//! write of the status from counting as done: the answer to a write is the whole object.
+//! Nothing else is decoded. A spec value from a later release must not prevent reading the cluster ID. Nor must it fail
+//! a status write, whose response contains the entire object.
 
 use kube::api::{ApiResource, DynamicObject};
 use kube::{Api, Client, ResourceExt};
@@ -11,24 +11,24 @@ use muster_api::{HexId, Names};
 use muster_membership::{ClusterId, Member, MemberId, MemberList, Published, Seat};
 use serde::de::{DeserializeOwned, Error};
 
-/// The EtcdClusters of a namespace, not decoded.
+/// An untyped client for the EtcdClusters of a namespace.
 pub(super) fn api(client: Client, namespace: &str) -> Api<DynamicObject> {
     Api::namespaced_with(client, namespace, &ApiResource::erase::<EtcdCluster>(&()))
 }
 
-/// The ID of the etcd cluster in the status, if one is published.
+/// The etcd cluster ID in the status, if one is published.
 ///
 /// # Errors
-/// The field is no ID.
+/// The field is not a valid ID.
 pub(super) fn id(cluster: &DynamicObject) -> Result<Option<ClusterId>, kube::Error> {
     let id: Option<HexId> = field(cluster, "clusterID")?;
     Ok(id.map(|id| ClusterId(id.0)))
 }
 
-/// The members in the status, as the core compares them. A role of a later release is not a learner's.
+/// Converts the members in the status to the core's type. A member with an unknown role is not a learner.
 ///
 /// # Errors
-/// The cluster's ID, the leader or a member cannot be decoded.
+/// The cluster ID, the leader or a member cannot be decoded.
 pub(super) fn published(cluster: &DynamicObject, names: &Names) -> Result<Published, kube::Error> {
     let members: Vec<MemberStatus> = field(cluster, "members")?;
     let members = members.into_iter().map(|m| {
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_later_release_adds_anywhere_in_an_etcd_cluster_hides_nothing() {
+    fn fields_from_a_later_release_do_not_break_decoding() {
         let later: [(&str, Value); 9] = [
             ("/spec/storage", json!({ "whenDeleted": "Snapshot" })),
             ("/spec/size", json!("as many as needed")),
@@ -125,7 +125,7 @@ mod tests {
             let (parent, key) = path.rsplit_once('/').unwrap();
             cluster.data.pointer_mut(parent).unwrap()[key] = value;
             let mut expected = members();
-            // A learner no longer, as far as this release can tell.
+            // A member with an unknown role is not a learner.
             expected.members.get_mut(&MemberId(2)).unwrap().learner = !path.ends_with("role");
             assert_eq!(id(&cluster).unwrap(), Some(ClusterId(1)), "{path}");
             let read = published(&cluster, &config().names()).unwrap();
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_field_that_is_needed_and_cannot_be_read_is_named() {
+    fn a_decoding_error_names_the_field() {
         for (name, value) in [
             ("clusterID", json!("not an ID")),
             ("leader", json!(5)),

@@ -1,4 +1,4 @@
-//! A mock of the API server, for tests: it answers what a test says.
+//! A mock API server whose responses a test supplies.
 
 use hyper::{Request, Response};
 use kube::client::Body;
@@ -7,7 +7,7 @@ use tower_test::mock::{self, Handle};
 use crate::pod::certificates::Certificates;
 use crate::pod::config::Config;
 
-/// The end at which requests arrive.
+/// The server side of the mock.
 pub(crate) type MockApi = Handle<Request<Body>, Response<Body>>;
 
 /// The settings of the pod `c-0` in the namespace `ns`.
@@ -32,7 +32,7 @@ pub(crate) fn config() -> Config {
     }
 }
 
-/// A client, and the end at which its requests arrive.
+/// A client, and the mock that receives its requests.
 pub(crate) fn pair() -> (kube::Client, MockApi) {
     let (service, server) = mock::pair::<Request<Body>, Response<Body>>();
     (kube::Client::new(service, "ns"), server)

@@ -1,5 +1,5 @@
-//! The API server, as far as one agent needs it: its StatefulSet, the birth record, the EndpointSlices, the
-//! EtcdCluster's status, Events, the declared users.
+//! The agent's access to the API server: the StatefulSet, the birth record, EndpointSlices, the EtcdCluster's status,
+//! Events and the declared users.
 
 mod birth_record;
 mod client;
@@ -42,7 +42,6 @@ pub(crate) struct Kubernetes {
     slices: Api<EndpointSlice>,
     clusters: Api<DynamicObject>,
     config: Config,
-    /// The clock on the other side.
     pub(crate) clock: ApiClock,
 }
 

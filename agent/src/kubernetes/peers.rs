@@ -1,4 +1,4 @@
-//! The pods of the other seats, from the EndpointSlices of the peer Service, and the pods that clients are sent to.
+//! Reads EndpointSlices to find the pods of other seats, and the pods that Services send clients to.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -17,11 +17,10 @@ const SERVICE: &str = "kubernetes.io/service-name";
 /// The address of a seat's pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PeerAddress {
-    /// Its address or name, as it stands in a URL.
+    /// The IP address or host name, formatted for a URL.
     pub(crate) host: String,
     /// The pod's UID, if the EndpointSlices name it.
     pub(crate) uid: Option<String>,
-    /// True if it is being terminated.
     pub(crate) terminating: bool,
 }
 
@@ -32,19 +31,19 @@ pub(crate) struct Slices {
     pub(crate) own: Endpoint,
     /// True if Services may send new clients to this agent's own pod.
     pub(crate) own_serves: bool,
-    /// Number of higher seats, up to the highest of which that is true.
+    /// The distance from this seat to the highest seat that may get new clients; 0 if no higher seat may.
     pub(crate) higher_serving: u32,
-    /// True if this agent's own pod is being terminated.
+    /// True if this agent's own pod is terminating.
     pub(crate) own_ends: bool,
     /// The pods of the other seats.
     pub(crate) peers: BTreeMap<Seat, PeerAddress>,
 }
 
 impl Kubernetes {
-    /// Reads the EndpointSlices afresh.
+    /// Lists the EndpointSlices of the peer and client Services.
     ///
     /// # Errors
-    /// The API server does not answer, or refuses.
+    /// The request failed.
     pub(crate) async fn read_slices(&self) -> Result<Slices, kube::Error> {
         let names = self.config.names();
         let (peers, clients) = (names.peer_service(), names.client_service());
@@ -54,12 +53,11 @@ impl Kubernetes {
     }
 }
 
-/// Reads the slices of either family: a Service publishes addresses of its own families, which need not be the first of
-/// a pod.
+/// Evaluates slices of both IP families, because a Service's families need not include the pod's primary one.
 fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
     let names = config.names();
     let own = config.addresses();
-    // The slices of two Services are written one by one, and either may be a second late.
+    // The slices of the two Services are updated separately, and either may lag by 1 s.
     let all = slices.iter().flat_map(|slice| &slice.endpoints);
     let serving = all
         .filter(|endpoint| serves(endpoint))
@@ -109,7 +107,7 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
     found
 }
 
-/// True if new clients may be sent there. `ready` does not say it: the peer Service publishes pods that are not.
+/// Whether the endpoint may get new clients. `ready` is of no use: the peer Service sets `publishNotReadyAddresses`.
 fn serves(endpoint: &SliceEndpoint) -> bool {
     endpoint.conditions.as_ref().and_then(|c| c.serving).unwrap_or(true) && !ends(endpoint)
 }
@@ -122,8 +120,8 @@ fn ends(endpoint: &SliceEndpoint) -> bool {
         .unwrap_or(false)
 }
 
-/// The place of an address among those of a pod that is published with two: first those of this pod's own first family,
-/// last those of a family that this pod has no address of.
+/// Ranks an address of a dual-stack peer, lowest first. This pod's primary IP family is best, and a family that this
+/// pod lacks is worst.
 fn rank(address: &str, own: &[IpAddr]) -> usize {
     let ip: Option<IpAddr> = address.parse().ok();
     let same = |other: &IpAddr| ip.is_some_and(|ip| ip.is_ipv6() == other.is_ipv6());
@@ -166,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn the_end_of_the_own_pod_is_seen_and_that_of_the_last_one_of_its_name_is_not() {
+    fn termination_of_the_own_pod_is_matched_by_uid() {
         let config = config("10.0.0.5", "10.0.0.5");
         let ends = |uid, terminating| {
             let mut slice = slice("IPv4", &[("c-0", uid, "10.0.0.5")]);
@@ -197,7 +195,7 @@ mod tests {
             // An address of an earlier pod.
             (&dual, vec![v6("fd00::6")], false),
             (&dual, vec![v4("10.0.0.6"), v6("fd00::6")], false),
-            // A family that the pod has no address of.
+            // The pod has no address in this IP family.
             (&single, vec![v6("fd00::5")], false),
             (&dual, vec![], false),
         ] {
@@ -209,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn services_send_no_new_clients_to_a_pod_that_is_not_ready_or_that_ends() {
+    fn services_send_no_new_clients_to_an_unready_or_terminating_pod() {
         let serves = |conditions: serde_json::Value| {
             let mut slice = slice("IPv4", &[("c-0", "p", "10.0.0.5")]);
             slice.endpoints[0].conditions = serde_json::from_value(conditions).unwrap();
@@ -244,14 +242,14 @@ mod tests {
             for slices in [both(), reversed()] {
                 assert_eq!(read(&config, &slices).peers[&Seat(1)].host, host, "{config:?}");
             }
-            // Published in one family, it is reached there.
+            // A peer that is published in only one IP family is reached in that family.
             let only = &both()[1..];
             assert_eq!(read(&config, only).peers[&Seat(1)].host, "[fd00::6]");
         }
     }
 
     #[test]
-    fn the_client_service_says_who_serves_and_publishes_no_name() {
+    fn the_client_service_shows_serving_pods_but_no_peers() {
         let config = config("10.0.0.5", "");
         let mut peers = slice("IPv4", &[("c-0", "p", "10.0.0.5"), ("c-1", "u", "10.0.0.6")]);
         let mut clients = peers.clone();

@@ -1,5 +1,6 @@
-//! Publication in the EtcdCluster's status: each agent its own seat, the leader's agent the members, and a deputy the
-//! members where that agent fails. Only changes are sent; nothing depends on their arrival.
+//! Publishes to the EtcdCluster's status. Each agent publishes its own seat. The leader's agent publishes the members,
+//! and a fallback agent does so if that agent fails. Only changes are sent, and the agent does not depend on their
+//! delivery.
 
 use std::time::Duration;
 
@@ -19,36 +20,36 @@ use tokio::time::{Instant, sleep_until};
 use super::{Kubernetes, replacement};
 use crate::net::backoff::Backoff;
 
-/// Time that a write gets; the operator waits for what is published.
+/// A hanging write must be retried soon, because the operator waits for the status.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The same for a deputy, whose agent does nothing else meanwhile.
+/// A fallback agent's write has a shorter timeout, because it blocks the main loop.
 const DEPUTY_WRITE_TIMEOUT: Duration = Duration::from_millis(2_500);
-/// First and longest pause before a write that failed is tried again; up to twice as long by chance.
+/// The initial and maximum backoff after a failed write. Jitter can double them.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
 const LONGEST_PAUSE: Duration = Duration::from_secs(6);
-/// Time after which the members are written once more, in case that an agent whose etcd had lost the lead wrote
-/// after this one in the belief that its etcd still leads. That agent learns of it before: a Status counts for
-/// [`timing::FRESHNESS`].
+/// The delay before the members are written a second time. A former leader's agent may have overwritten them before it
+/// noticed the leader change. By then it has noticed, because an etcd status is valid only for [`timing::FRESHNESS`].
 const AGAIN: Duration = Duration::from_secs(15);
 const _: () = assert!(
     AGAIN.as_millis() >= timing::FRESHNESS.as_millis() + timing::READ_TIMEOUT.as_millis() + WRITE_TIMEOUT.as_millis()
 );
 
-/// Pause of a seat's news after its last, while the seat is on its way: a pod that joins goes through ten states in two seconds, and
-/// each write has the API server and the operator look at the whole cluster again.
+/// The minimum interval between status updates of a seat in transition. A joining pod passes through 10 states in 2 s,
+/// and each write makes the API server and the operator process the entire EtcdCluster.
 const PASSING: Duration = Duration::from_secs(1);
-/// The same of a seat that knows no voters yet, and says nothing of the quorum: most joins are over by then.
+/// The minimum interval for a seat that knows no voters yet, and so reports nothing on the quorum. Most joins take
+/// less.
 const JOINING: Duration = Duration::from_secs(3);
 
-/// The members, as the leader's agent or a deputy publishes them.
+/// The members, as the leader's agent or a fallback agent publishes them.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct LeaderView {
     pub(crate) cluster_id: HexId,
     /// The name of the leader's pod.
     pub(crate) leader: String,
     pub(crate) members: Vec<MemberStatus>,
-    /// The operator's question that `members` is newer than, if it has asked: the list was read from etcd, after a
-    /// linearizable read, when the question had been seen.
+    /// The operator's confirmation request, if any, that `members` satisfies: the agent saw the request, then made a
+    /// linearizable read, and then read the member list.
     pub(crate) confirmed: Option<String>,
 }
 
@@ -72,9 +73,9 @@ impl LeaderView {
         }
     }
 
-    /// The fields of the status that one manager owns, whichever agent writes them: a list that two managers own
-    /// would hold the members of both. The CRD of format version 1 does not know the answer's field, and the
-    /// operator of that version does not ask.
+    /// The status fields. All agents write them as the same field manager, because server-side apply would merge the
+    /// lists of two managers. The CRD of format version 1 lacks `membersConfirmed`, but that version's operator never
+    /// requests it.
     pub(crate) fn fields(&self) -> serde_json::Value {
         let mut fields = serde_json::json!({
             "clusterID": self.cluster_id, "leader": self.leader, "members": self.members,
@@ -87,12 +88,14 @@ impl LeaderView {
 }
 
 impl Kubernetes {
-    /// Publishes the members once, as a deputy, in place of those that were `read`: what the leader's agent wrote since is newer.
-    /// The seats' own entries are in the same object, and that of this one changes with the decision to publish: so after a
-    /// conflict it is read `again`.
+    /// Publishes the members once, as a fallback agent. Replaces only the members in `read`, because anything that the
+    /// leader's agent has written since is newer.
+    ///
+    /// Seat entries are in the same object, and the decision to publish changes this seat's entry. So after a conflict,
+    /// this rereads the status with `again` and retries.
     ///
     /// # Errors
-    /// Other members were published meanwhile, or the API server does not answer or refuses.
+    /// Another agent published the members first, or the request failed.
     pub(crate) async fn publish_members<R: Future<Output = Result<Option<Published>, kube::Error>>>(
         &self,
         cluster: &str,
@@ -119,21 +122,21 @@ impl Kubernetes {
     }
 }
 
-/// The patch of an EtcdCluster that applies these fields of its status.
+/// The server-side apply patch for these status fields.
 fn patch(status: serde_json::Value) -> serde_json::Value {
     serde_json::json!({ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster", "status": status })
 }
 
-/// Senders of what is published, at every change.
+/// The channels to the tasks that publish each part of the status when it changes.
 #[derive(Debug)]
 pub(crate) struct Publisher {
     pub(crate) seat: watch::Sender<Option<SeatStatus>>,
-    /// The members, while this agent is beside the leader.
+    /// The members, while the local etcd is the leader.
     pub(crate) leader: watch::Sender<Option<LeaderView>>,
-    /// The state of etcd's authentication, while this agent keeps it. It has a manager of its own: the next leader's agent
-    /// has yet to look when it publishes the members.
+    /// The state of etcd authentication, while this agent manages it. It has its own field manager, because a new
+    /// leader's agent publishes the members before it has checked authentication.
     pub(crate) auth: watch::Sender<Option<AuthStatus>>,
-    /// The answer to an order to replace a member, while this agent attends to one.
+    /// The response to a member replacement order, while this agent handles one.
     pub(crate) answer: watch::Sender<Option<Answer>>,
     /// The state of the declared users. With its own manager, the last report stays until the next leader's agent has one.
     pub(crate) users: watch::Sender<Option<UsersReport>>,
@@ -198,7 +201,7 @@ impl Publisher {
     }
 }
 
-/// The pause between a seat's last news and these.
+/// The minimum interval between the seat's previous status update and this one.
 fn pause(seat: &SeatStatus) -> Duration {
     let rests = seat.reason == Reason::Serving.name()
         || matches!(seat.phase, SeatPhase::Left | SeatPhase::Refused | SeatPhase::Lost);
@@ -211,16 +214,16 @@ fn pause(seat: &SeatStatus) -> Duration {
     }
 }
 
-/// The times at which values are sent.
+/// When values are sent.
 struct Manner<T> {
-    /// The time after which a value is sent once more, if it still holds.
+    /// The delay after which an unchanged value is sent a second time.
     again: Option<Duration>,
-    /// The shortest pause between the last value and this one. What is over by then is never sent.
+    /// The minimum interval between the previous write and this value. A value that is superseded sooner is never sent.
     pause: fn(&T) -> Duration,
 }
 
 impl<T> Manner<T> {
-    /// At once, and once more.
+    /// Sends a value immediately, and repeats it once.
     const TWICE: Self = Self {
         again: Some(AGAIN),
         pause: |_| Duration::ZERO,
@@ -276,7 +279,7 @@ async fn publish<T: Clone + PartialEq>(
                     }
                 }
             }
-            // Another agent may publish meanwhile: what was sent no longer stands.
+            // Another agent may overwrite the last value, so the next one must be sent even if it is the same.
             None => (sent, once_more) = (None, None),
             Some(_) => {}
         }
@@ -317,12 +320,12 @@ mod tests {
     fn publisher() -> (Publisher, MockApi) {
         let (client, server) = pair();
         let (keep, cluster) = watch::channel(Some("c".to_owned()));
-        // The agent keeps it as long as it lives.
+        // Keep the channel open, as the agent does.
         std::mem::forget(keep);
         (Publisher::start(&Kubernetes::new(client, &config()), cluster), server)
     }
 
-    /// Lets the next write succeed; says which leader it names and when it came, if one comes.
+    /// Accepts the next write, if any. Returns the leader that it names and its arrival time.
     async fn written(server: &mut MockApi) -> Option<(String, Instant)> {
         let (request, send) = tokio::time::timeout(AGAIN * 10, server.next_request()).await.ok()??;
         let body = request.into_body().collect_bytes().await.unwrap();
@@ -331,7 +334,7 @@ mod tests {
         Some((patch["status"]["leader"].as_str()?.to_owned(), Instant::now()))
     }
 
-    /// Answers with an EtcdCluster that uses what a later release knows.
+    /// Responds with an EtcdCluster that has a value from a later release.
     fn accept(send: SendResponse<Response<Body>>) {
         let answer = serde_json::json!({
             "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": "c"},
@@ -341,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_is_published_beside_the_members_and_only_to_a_question() {
+    fn members_are_confirmed_only_on_request() {
         let mut view = view("c-0").unwrap();
         assert_eq!(view.fields().get("membersConfirmed"), None);
         view.confirmed = Some("set/4".into());
@@ -359,7 +362,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_change_begins_anew_and_who_leads_no_more_is_silent() {
+    async fn a_change_resets_the_repeat_and_a_former_leader_stops_writing() {
         let (publisher, mut server) = publisher();
         publisher.leader.send_replace(view("c-0"));
         let (_, first) = written(&mut server).await.unwrap();
@@ -376,16 +379,16 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_a_seat_passes_through_is_told_once_a_second_and_where_it_rests_at_once() {
+    async fn transient_states_are_throttled_and_stable_states_are_not() {
         assert_eq!(told_on_the_way(3).await, ["0 a", "1000 c", "1600 Serving"]);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_quick_join_is_told_at_its_beginning_and_at_its_end() {
+    async fn a_quick_join_publishes_only_its_first_and_last_state() {
         assert_eq!(told_on_the_way(0).await, ["0 a", "1600 Serving"]);
     }
 
-    /// The milliseconds and reasons of the writes of a seat that knows so many voters, and has news every 400 ms.
+    /// The time in ms and the reason of each write, for a seat that knows `voters` voters and changes every 400 ms.
     async fn told_on_the_way(voters: u32) -> Vec<String> {
         let (publisher, mut server) = publisher();
         let seat = |phase: &str, reason: &str| {
@@ -413,7 +416,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_deputy_writes_the_leaders_fields_and_only_over_members_that_it_read() {
+    async fn a_fallback_agent_overwrites_only_the_members_that_it_read() {
         let (client, mut server) = pair();
         let api = Kubernetes::new(client, &config());
         let published = |version: &str, leader: &str| Published {
@@ -427,7 +430,7 @@ mod tests {
             api.publish_members("c", &view("c-1").unwrap(), published("7", "c-0"), again)
                 .await
         });
-        // A seat has changed its own entry, and then the leader's agent the members.
+        // First a seat changes its own entry. Then the leader's agent changes the members.
         for version in ["7", "8"] {
             let (request, send) = server.next_request().await.unwrap();
             let path = request.uri().to_string();
@@ -444,7 +447,7 @@ mod tests {
         assert!(later.is_ok_and(|next| next.is_none()));
     }
 
-    /// Answers that the object has changed.
+    /// Responds with 409 Conflict.
     fn refuse(send: SendResponse<Response<Body>>) {
         let conflict = serde_json::json!({
             "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "reason": "Conflict",

@@ -1,11 +1,11 @@
-//! The order to replace a member, as the core reads it, and the core's answer, as the status has it.
+//! Converts member replacement orders and their responses between the API's types and the core's.
 
 use muster_api::protocol::orders::replacement::{self, State};
 use muster_membership::{Answer, MemberId, Order, OrderState, Seat};
 
 use super::stateful_set::SeatSet;
 
-/// The order on the StatefulSet. One that cannot be read is none: it removes no member and holds no seat.
+/// The order on the StatefulSet. An invalid order is ignored: it neither removes a member nor blocks a seat.
 pub(super) fn order(set: &SeatSet) -> Option<Order> {
     let order = replacement::order(set)?
         .inspect_err(|error| tracing::debug!(%error, "ignoring the order"))
@@ -17,7 +17,7 @@ pub(super) fn order(set: &SeatSet) -> Option<Order> {
     })
 }
 
-/// The fields of the status that hold the answer.
+/// The status fields for the response to an order.
 pub(super) fn fields(answer: &Answer) -> serde_json::Value {
     let answer = replacement::Answer {
         order: answer.order.clone(),
@@ -47,7 +47,7 @@ mod tests {
     }
 
     #[test]
-    fn an_order_counts_only_if_it_can_be_read_in_full() {
+    fn an_invalid_order_is_ignored() {
         let order = read(TEXT).unwrap();
         assert_eq!((order.seat, order.member), (Seat(2), MemberId(0xa2)));
         assert_eq!(read(&format!("{TEXT},when=later")), None);

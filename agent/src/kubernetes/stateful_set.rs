@@ -1,8 +1,7 @@
-//! The StatefulSet, as agents read it: the metadata, the replicas, the first ordinal, an emptyDir's limit, and how many pods are of
-//! the newest template.
+//! The parts of the StatefulSet that agents need: the metadata, the replicas, the first ordinal, the emptyDir size
+//! limit and the rollout status.
 //!
-//! Nothing else is decoded. Most of a StatefulSet is its pod template, and the code to decode one would be a fifth of this
-//! program.
+//! Nothing else is decoded, because the code to decode a pod template would be 20% of the executable.
 
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetOrdinals};
 use kube::api::ObjectMeta;
@@ -21,7 +20,7 @@ pub(crate) struct SeatSet {
     pub(crate) status: SeatSetStatus,
 }
 
-/// The part of its spec that seats follow from.
+/// The spec fields that determine the seats and their storage limit.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(crate) struct SeatSetSpec {
     pub(crate) replicas: Option<i32>,
@@ -42,13 +41,13 @@ struct PodSpec {
     volumes: Vec<serde_json::Value>,
 }
 
-/// The part of its status that tells of pods.
+/// The status fields that show the progress of a rollout.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct SeatSetStatus {
     /// The revision of the newest template.
     update_revision: Option<String>,
-    /// Number of pods that are of it; absent if there are none.
+    /// The number of pods at that revision; absent if 0.
     updated_replicas: Option<i32>,
 }
 
@@ -66,7 +65,7 @@ impl SeatSet {
         Some(bytes as u64).filter(|bytes| *bytes > 0)
     }
 
-    /// True if pods are of an earlier template, or are yet to come.
+    /// Whether a rollout is in progress: some pods have an older template or do not exist yet.
     pub(crate) fn rolls(&self) -> bool {
         let updated = self.status.updated_replicas.unwrap_or(0);
         self.status.update_revision.is_some() && Some(updated) < self.spec.replicas
@@ -86,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pods_are_being_replaced_until_all_are_of_the_newest_template() {
+    fn a_rollout_lasts_until_all_pods_are_updated() {
         let rolls = |status: Value| {
             let set = json!({ "metadata": {}, "spec": { "replicas": 3 }, "status": status });
             serde_json::from_value::<SeatSet>(set).unwrap().rolls()
@@ -94,7 +93,7 @@ mod tests {
         assert!(!rolls(json!({ "updateRevision": "db-2", "updatedReplicas": 3 })));
         assert!(rolls(json!({ "updateRevision": "db-2", "updatedReplicas": 2 })));
         assert!(rolls(json!({ "updateRevision": "db-2" })));
-        // Nobody has looked at it yet.
+        // The StatefulSet controller has not written a status yet.
         assert!(!rolls(json!({})));
     }
 }

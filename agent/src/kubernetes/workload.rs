@@ -1,4 +1,4 @@
-//! The StatefulSet: the seats that it wants, if it owns this pod; and the EtcdCluster that owns it.
+//! Reads and watches the StatefulSet that owns this pod, and reads the EtcdCluster that owns the StatefulSet.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -26,11 +26,11 @@ use super::stateful_set::SeatSet;
 use super::{Kubernetes, cluster, replacement};
 use crate::net::backoff::Backoff;
 
-/// First and longest pause before a broken watch is begun again; up to twice as long by chance.
+/// The initial and maximum backoff before a failed watch is restarted. Jitter can double them.
 const FIRST_PAUSE: Duration = Duration::from_millis(150);
 const LONGEST_PAUSE: Duration = Duration::from_secs(6);
 
-/// Reads the StatefulSet that owns this pod.
+/// Reads the StatefulSet that owns this pod. The getters return cached values from the last read or watch event.
 #[derive(Debug)]
 pub(crate) struct WorkloadReader {
     api: Kubernetes,
@@ -43,36 +43,22 @@ pub(crate) struct WorkloadReader {
     is_of_chart: watch::Sender<bool>,
     leader_change: watch::Sender<LeaderChange>,
     replicas: watch::Sender<Option<u32>>,
-    /// The operator's question for a newer member list, as seen last.
     question: watch::Sender<Option<String>>,
-    /// The listener that the operator wants members to be reached at, as seen last.
     peer_listener: watch::Sender<Option<PeerListener>>,
-    /// The operator's wish for etcd's authentication, as seen last.
     auth: watch::Sender<AuthWish>,
-    /// The digest of the declared users, as seen last.
     users: watch::Sender<Option<String>>,
-    /// The minor version that etcd is to go back to, as seen last.
     downgrade: watch::Sender<Option<MinorVersion>>,
-    /// True if members that belong to no seat are to be removed, as seen last.
     retires: watch::Sender<bool>,
-    /// True if there is an order to replace a member, as seen last.
     has_order: watch::Sender<bool>,
-    /// True if a rollback is announced, as seen last.
     has_rollback: watch::Sender<bool>,
-    /// The setting of early compaction, as seen last.
     early_compaction: watch::Sender<EarlyCompaction>,
-    /// The settings for defragmentation, as seen last.
     defragmentation: watch::Sender<Defragmentation>,
-    /// The response to a slow disk, as seen last.
     slow_disk_policy: watch::Sender<SlowDiskPolicy>,
-    /// True if pods are of an earlier template, as seen last.
     rolls: watch::Sender<bool>,
-    /// The size limit of ephemeral storage, as seen last.
     size_limit: watch::Sender<Option<u64>>,
 }
 
 impl WorkloadReader {
-    /// A reader that knows nothing yet.
     pub(crate) fn new(api: Kubernetes) -> Self {
         Self {
             api,
@@ -112,72 +98,68 @@ impl WorkloadReader {
         *self.leader_change.borrow()
     }
 
-    /// The StatefulSet's replicas, as seen last.
     pub(crate) fn replicas(&self) -> Option<u32> {
         *self.replicas.borrow()
     }
 
-    /// The operator's question for a newer member list, as seen last.
+    /// The operator's request to confirm the member list.
     pub(crate) fn question(&self) -> Option<String> {
         self.question.borrow().clone()
     }
 
-    /// The listener that the operator wants members to be reached at, as seen last.
+    /// The listener that the operator wants peer URLs to point to.
     pub(crate) fn peer_listener(&self) -> Option<PeerListener> {
         *self.peer_listener.borrow()
     }
 
-    /// The operator's wish for etcd's authentication, as seen last.
+    /// The requested state of etcd authentication.
     pub(crate) fn auth(&self) -> AuthWish {
         *self.auth.borrow()
     }
 
-    /// The digest of the declared users, as seen last.
+    /// The digest of the declared users.
     pub(crate) fn users(&self) -> Option<String> {
         self.users.borrow().clone()
     }
 
-    /// The minor version that etcd is to go back to, as seen last.
+    /// The target version of a requested downgrade.
     pub(crate) fn downgrade(&self) -> Option<MinorVersion> {
         *self.downgrade.borrow()
     }
 
-    /// True if members that belong to no seat are to be removed, as seen last.
+    /// Whether members without a seat must be removed.
     pub(crate) fn retires(&self) -> bool {
         *self.retires.borrow()
     }
 
-    /// True if there is an order to replace a member, as seen last.
+    /// Whether there is a member replacement order.
     pub(crate) fn has_order(&self) -> bool {
         *self.has_order.borrow()
     }
 
-    /// True if a rollback is announced, as seen last.
+    /// Whether a rollback is announced.
     pub(crate) fn has_rollback(&self) -> bool {
         *self.has_rollback.borrow()
     }
 
-    /// The setting of early compaction, as seen last.
     pub(crate) fn early_compaction(&self) -> EarlyCompaction {
         *self.early_compaction.borrow()
     }
 
-    /// The settings for defragmentation, as seen last.
     pub(crate) fn defragmentation(&self) -> Defragmentation {
         self.defragmentation.borrow().clone()
     }
 
-    /// The response to a slow disk, as seen last.
     pub(crate) fn slow_disk_policy(&self) -> SlowDiskPolicy {
         *self.slow_disk_policy.borrow()
     }
 
-    /// True if pods are of an earlier template, as seen last.
+    /// Whether a rollout is in progress.
     pub(crate) fn rolls(&self) -> bool {
         *self.rolls.borrow()
     }
 
-    /// The size limit of ephemeral storage, in bytes, as seen last.
+    /// The size limit of ephemeral storage, in bytes.
     pub(crate) fn size_limit(&self) -> Option<u64> {
         *self.size_limit.borrow()
     }
@@ -187,18 +169,18 @@ impl WorkloadReader {
         self.subject.subscribe()
     }
 
-    /// Reads the StatefulSet afresh; the pod too, if its owner is not known.
+    /// Reads the StatefulSet from the API server. Also reads the pod, unless the StatefulSet is known to own it.
     ///
     /// # Errors
-    /// The API server does not answer, or refuses.
+    /// A request failed.
     pub(crate) async fn read(&self) -> Result<Workload, kube::Error> {
         Ok(self.read_with_order().await?.0)
     }
 
-    /// The same, with the order to replace a member that came in the same response.
+    /// Like [`Self::read`], but also returns the member replacement order from the same response.
     ///
     /// # Errors
-    /// The API server does not answer, or refuses.
+    /// A request failed.
     pub(crate) async fn read_with_order(&self) -> Result<(Workload, Option<Order>), kube::Error> {
         let name = self.api.config.names().stateful_set().to_owned();
         let Some(set) = self.api.stateful_sets.get_opt(&name).await? else {
@@ -224,13 +206,14 @@ impl WorkloadReader {
         })
     }
 
-    /// Watches the StatefulSet, and puts each change into `hint`: a reason to look, never to act.
+    /// Watches the StatefulSet and sends each change to `hint`. A hint triggers a fresh read, but never a membership
+    /// change.
     pub(crate) async fn watch(&self, hint: watch::Sender<Option<Workload>>) {
         let name = self.api.config.names().stateful_set().to_owned();
         let scope = watcher::Config::default().fields(&format!("metadata.name={name}"));
         let mut events = std::pin::pin!(watcher(self.api.stateful_sets.clone(), scope));
         let mut backoff = Backoff::with_jitter(FIRST_PAUSE, LONGEST_PAUSE);
-        // What a watch that begins anew lists is all there is: a deletion in the gap is told by nothing else.
+        // A deletion while the watch is down produces no event. Only an empty relist reveals it.
         let mut listed = false;
         while let Some(event) = events.next().await {
             let event = match event {
@@ -250,7 +233,7 @@ impl WorkloadReader {
                     listed = set.is_some();
                     match &set {
                         Some(set) => self.note(set),
-                        // The next one names its own.
+                        // A recreated StatefulSet will specify its own listener.
                         None => _ = self.peer_listener.send_replace(None),
                     }
                     let next = set.as_ref().map_or(Workload::Missing, wants);
@@ -301,10 +284,10 @@ impl WorkloadReader {
             .send_if_modified(|known| std::mem::replace(known, subject.clone()) != subject);
     }
 
-    /// Reads the cluster ID in the EtcdCluster's status; `None` where there is no EtcdCluster or it knows none.
+    /// Reads the cluster ID from the EtcdCluster's status. `None` if there is no EtcdCluster or no ID.
     ///
     /// # Errors
-    /// The API server does not answer, or refuses, or what is published cannot be decoded.
+    /// The request failed, or the status cannot be decoded.
     pub(crate) async fn status_cluster(&self) -> Result<Option<ClusterId>, kube::Error> {
         match self.read_cluster().await? {
             Some(found) => cluster::id(&found),
@@ -312,10 +295,10 @@ impl WorkloadReader {
         }
     }
 
-    /// Reads the members in the EtcdCluster's status; `None` where there is no EtcdCluster.
+    /// Reads the members from the EtcdCluster's status. `None` if there is no EtcdCluster.
     ///
     /// # Errors
-    /// The API server does not answer, or refuses, or what is published cannot be decoded.
+    /// The request failed, or the status cannot be decoded.
     pub(crate) async fn published(&self) -> Result<Option<Published>, kube::Error> {
         let names = self.api.config.names();
         let found = self.read_cluster().await?;
@@ -362,7 +345,7 @@ fn wants(set: &SeatSet) -> Workload {
     }
     let start = set.spec.ordinals.as_ref().and_then(|ordinals| ordinals.start);
     if start.is_some_and(|start| start != 0) {
-        // Seats are counted from 0; a StatefulSet that counts otherwise says nothing about them.
+        // Seats start at 0, so a StatefulSet with another first ordinal does not show which are wanted.
         return Workload::NotMine;
     }
     Workload::Wants(Wanted(wanted_seats(set)))
@@ -379,7 +362,7 @@ mod tests {
     use super::*;
     use crate::kubernetes::mock_api::{MockApi, config, pair};
 
-    /// The StatefulSet as the API server has it.
+    /// The StatefulSet as the API server returns it.
     fn stored(replicas: i32, shrink: Option<&str>) -> serde_json::Value {
         serde_json::json!({
             "apiVersion": "apps/v1", "kind": "StatefulSet",
@@ -428,13 +411,13 @@ mod tests {
     }
 
     #[test]
-    fn seats_that_are_not_counted_from_zero_are_nobodys() {
+    fn a_stateful_set_with_a_nonzero_first_ordinal_is_ignored() {
         let mut odd = set(3, None);
         odd.spec.ordinals = Some(k8s_openapi::api::apps::v1::StatefulSetOrdinals { start: Some(2) });
         assert_eq!(wants(&odd), Workload::NotMine);
     }
 
-    /// Answers the next request with `body`, in JSON; returns the request's path.
+    /// Responds to the next request with `body`, and returns the request's URI.
     async fn answer(server: &mut MockApi, status: u16, body: serde_json::Value) -> String {
         let (request, send) = server.next_request().await.unwrap();
         let answer = Response::builder()
@@ -451,7 +434,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_a_watch_that_begins_anew_does_not_list_is_missing() {
+    async fn an_empty_relist_means_the_stateful_set_is_missing() {
         let (client, mut server) = pair();
         let reader = Arc::new(WorkloadReader::new(Kubernetes::new(client, &config())));
         let (sender, mut hint) = watch::channel(None);
@@ -459,7 +442,7 @@ mod tests {
         answer(&mut server, 200, listed(&[stored(3, None)])).await;
         let wants = hint.wait_for(Option::is_some).await.unwrap().unwrap();
         assert_eq!(wants, Workload::Wants(Wanted(3)));
-        // The watch ends, and its version is too old when it is begun again: the StatefulSet was deleted in the gap.
+        // The watch's resource version has expired, and the StatefulSet is deleted before the relist.
         let gone = serde_json::json!({
             "type": "ERROR", "object": {"kind": "Status", "apiVersion": "v1", "metadata": {}, "code": 410,
                 "status": "Failure", "reason": "Expired", "message": "too old resource version"},

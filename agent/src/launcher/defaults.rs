@@ -1,5 +1,5 @@
 //! Tuning defaults for etcd. They depend on what only etcd's container knows: the version of its executable, which an
-//! image's tag need not tell, and its memory limit, which a LimitRange may have set.
+//! image's tag may not show, and its memory limit, which a LimitRange may have set.
 //!
 //! | setting | value | unless |
 //! |---|---|---|
@@ -7,7 +7,7 @@
 //! | `--watch-progress-notify-interval`, with `experimental-` on 3.5 | 5 s | the spec has the flag in either form |
 //! | `GOMEMLIMIT` | 75% of the memory limit | the container has the variable, or no limit |
 //!
-//! etcd starts without a default that cannot be worked out.
+//! etcd starts without a default that cannot be determined.
 
 use std::io::{self, Read as _};
 use std::path::Path;
@@ -27,7 +27,7 @@ const GO_SHARE: u64 = 75;
 pub(super) const CGROUP: &str = "/sys/fs/cgroup";
 /// The files in it with the memory limit, in cgroup v2 and v1.
 const LIMIT_FILES: [&str; 2] = ["memory.max", "memory/memory.limit_in_bytes"];
-/// The time that etcd gets to print its version. The launcher answers no probe meanwhile.
+/// The timeout of `etcd --version`. The launcher serves no probes while it waits.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Adds the defaults to the command that runs `etcd` with `args`.
@@ -64,7 +64,7 @@ fn name(flag: &str) -> &str {
     name.trim_start_matches("--").trim_start_matches("experimental-")
 }
 
-/// Runs `etcd --version`. It blocks, so that the launcher cannot collect the process as an orphan.
+/// Runs `etcd --version`. It blocks, so that the launcher cannot reap the process as an orphan.
 fn version(etcd: &Path, within: Duration) -> io::Result<MinorVersion> {
     let mut command = Command::new(etcd);
     command
@@ -102,7 +102,7 @@ pub(super) fn memory_limit(cgroup: &Path) -> Option<u64> {
     text.trim().parse().ok().filter(|limit| *limit < 1 << 56)
 }
 
-/// Go's share of that limit.
+/// The value for `GOMEMLIMIT`, in bytes.
 fn go_memory_limit(cgroup: &Path) -> Option<u64> {
     memory_limit(cgroup).map(|limit| limit * GO_SHARE / 100)
 }

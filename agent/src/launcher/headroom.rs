@@ -10,9 +10,9 @@ use super::defaults::{CGROUP, memory_limit};
 use crate::volume::archive;
 
 const MIB: u64 = 1 << 20;
-/// The free bytes that are left to etcd at all times: for its next WAL file, and for its database to grow.
+/// The free space reserved for etcd's next WAL segment and for database growth, in bytes.
 const DISK_MARGIN: u64 = 96 * MIB;
-/// The least and the most memory that is left to etcd. Between them it is an eighth of the limit.
+/// The minimum and maximum memory reserved for etcd. Within these bounds, the margin is 1/8 of the limit.
 const MEMORY_MARGIN: (u64, u64) = (32 * MIB, 256 * MIB);
 /// The lines of `memory.stat` that the kernel cannot reclaim. `rss` is cgroup v1's name for `anon`.
 const UNRECLAIMABLE: [&str; 8] = [
@@ -54,10 +54,10 @@ impl Memory {
         memory_limit(&self.cgroup).into_iter().chain(node).min()
     }
 
-    /// Checks that the container and the node can give `more` bytes, and still have a margin.
+    /// Checks that the container and the node can allocate `more` bytes and keep a margin.
     ///
     /// # Errors
-    /// The shortage, and what to do.
+    /// There is too little memory. The message suggests a fix.
     pub(super) fn check(&self, more: u64) -> Result<(), String> {
         let (least, most) = MEMORY_MARGIN;
         if let Some(limit) = memory_limit(&self.cgroup) {
@@ -85,10 +85,10 @@ impl Memory {
     }
 }
 
-/// Checks that the volume of `file` can take `more` bytes, and still have a margin.
+/// Checks that the volume of `file` can store `more` bytes and keep a margin.
 ///
 /// # Errors
-/// The shortage, and what to do.
+/// There is too little free space. The message suggests a fix.
 pub(super) fn check_disk(file: &Path, more: u64) -> Result<(), String> {
     let free = archive::free(file).map_err(|error| error.to_string())?;
     match more.saturating_add(DISK_MARGIN) {

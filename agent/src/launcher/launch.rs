@@ -1,19 +1,18 @@
-//! `muster-launcher launch`: process 1 of etcd's container. It runs what the agent says.
+//! `muster-launcher launch`: PID 1 of the etcd container. It runs etcd as the agent orders.
 //!
 //! ```text
-//!                 Start                          etcd ended, no write-ahead log
-//!   waiting ────────────────▶ running ────────────────────────────┐
-//!      ▲  │ SIGTERM, Stop        │ a log is there, SIGTERM, Stop   │
+//!                 Start                          etcd exits without a WAL
+//!   waiting ────────────────▶ running ─────────────────────────────┐
+//!      ▲  │ SIGTERM, Stop        │ has a WAL, SIGTERM, Stop        │
 //!      │  ▼                      ▼                                 │
-//!      │  end with 0             end with etcd's status            │
-//!      └───────────────────────── short pause ◀────────────────────┘
+//!      │  exit with 0            exit with etcd's status           │
+//!      └─────────────────────── short backoff ◀────────────────────┘
 //! ```
 //!
-//! Until there is a log, a start that failed is planned anew at once: the kubelet's
-//! back-off would make joining slow. From then on each end of etcd ends the container,
-//! so that crashes stay visible in its restart count, but for the clean end of an etcd
-//! whose agent has said that its member is being removed: the pod is about to end, and
-//! a container that starts once more would only delay that.
+//! Until there is a WAL, the launcher requests a new plan after a failed start, because the kubelet's restart backoff
+//! would slow down joining. After that, the container exits whenever etcd does, so that crashes show in its restart
+//! count. The exception is an etcd that stops because its member is leaving: the pod is about to terminate, and a
+//! container restart would only delay that.
 
 use std::io;
 use std::path::Path;
@@ -39,28 +38,27 @@ use crate::process::child::{self, Ended};
 use crate::socket::protocol::{Activity, Exit, FromAgent, LaunchId, Lock, StartOrder, ToAgent};
 use crate::volume::{VolumeLock, wal};
 
-/// Pause between two attempts to take the volume's lock.
+/// The interval between attempts to lock the volume.
 const LOCK_RETRY: Duration = Duration::from_millis(500);
-/// First and longest pause before another plan is asked for.
+/// The initial and maximum backoff before another plan is requested.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
-/// Run of etcd after which its end is no failed start: the pauses begin anew.
+/// If etcd ran for this long, its exit is not a failed start and resets the backoff.
 const LONG_RUN: Duration = Duration::from_secs(10);
-/// Time that etcd gets to end after a signal, before it is killed.
+/// How long etcd may take to exit after a signal before it is killed.
 const STOP_PATIENCE: Duration = Duration::from_secs(30);
-/// The same of an etcd whose member leaves. It has answered its requests by then and is removed, and its watchers should
-/// not wait for news any longer: they go on at another member. What it acknowledged, the others have.
+/// The shorter timeout for a leaving member. By then it has finished its requests and is removed, so its watchers
+/// should reconnect to another member. The other members have every write that it acknowledged.
 const LEAVE_PATIENCE: Duration = Duration::from_millis(1_000);
-/// Time that the agent gets to take note of an exit before the launcher ends.
+/// How long the launcher waits for the agent to acknowledge etcd's exit before it exits itself.
 const REPORT_PATIENCE: Duration = Duration::from_secs(1);
-/// Time without an agent after which the pod is no longer drained: etcd serves without agents.
+/// How long draining continues after the agent disconnects. etcd must be able to serve without an agent.
 const ABSENCE: Duration = Duration::from_secs(10);
-/// The number of SIGKILL.
 const KILL: i32 = rustix::process::Signal::KILL.as_raw();
 /// Exit status of an etcd that could not be run, as a shell would report it.
 const COMMAND_NOT_FOUND: u8 = 127;
 
-/// Runs etcd as the agent says, until the container shall end; returns the exit status.
+/// Runs etcd as the agent orders. Returns the container's exit status.
 pub(crate) async fn launch(config: LaunchConfig) -> io::Result<u8> {
     environment::log_dropped();
     let (sender, signals) = mpsc::unbounded_channel();
@@ -133,41 +131,41 @@ struct Launch {
     events: mpsc::Receiver<LinkEvent>,
     etcd: Option<RunningEtcd>,
     preparations: Preparations,
-    /// The last exit, until the agent has taken note of it.
+    /// The last exit, until the agent acknowledges it.
     unreported: Option<Exit>,
-    /// The time at which a plan is asked for; none while etcd runs, and once it was asked for.
+    /// When to request the next plan. `None` while etcd runs, and after the request.
     ask_at: Option<Instant>,
     backoff: Backoff,
     /// True if the agent is about to remove this etcd's member.
     leaving: bool,
-    /// True if the agent has ended this etcd, and the launcher stays.
+    /// True if the agent stopped this etcd to leave the cluster. The launcher then keeps running.
     ended_to_leave: bool,
-    /// True from then on until etcd is started again.
+    /// True from such a stop until etcd starts again.
     ended: bool,
-    /// The time at which the pod is ready again if no agent comes back that drains it.
+    /// When draining stops, unless an agent reconnects first.
     undrain_at: Option<Instant>,
     readiness: watch::Sender<Readiness>,
-    /// The order to end that etcd was given: the launcher ends after it.
+    /// Set once a shutdown is requested. The launcher then exits after etcd.
     ending: Option<Ending>,
     stop: Option<GracefulStop>,
     killed: Option<KillCause>,
 }
 
-/// The side that ordered the end.
+/// What requested the shutdown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Ending {
-    /// The sender of this signal: the kubelet, as a rule.
+    /// This signal, usually from the kubelet.
     Signal(i32),
-    /// The agent: however etcd ends then, it is no failure.
+    /// The agent. The launcher then exits with 0, whatever etcd's exit status.
     Agent,
 }
 
-/// The etcd that runs, or the `etcdutl` before it.
+/// The running etcd, or the `etcdutl` that precedes it.
 struct RunningEtcd {
     pid: Pid,
     order: StartOrder,
     since: Instant,
-    /// The time at which it is ended if it has no log then.
+    /// The deadline for creating a WAL, after which the process is stopped.
     log_by: Option<Instant>,
     tail: Tail,
 }
@@ -198,7 +196,7 @@ impl Launch {
         }
     }
 
-    /// Carries out what is due.
+    /// Handles expired timers.
     fn tick(&mut self, now: Instant) {
         if self.lock_retry.is_some_and(|at| at <= now) {
             self.try_lock(now);
@@ -219,7 +217,7 @@ impl Launch {
         }
     }
 
-    /// Tells etcd to end, and gives it so much time.
+    /// Signals etcd to shut down, and schedules a kill in case it takes too long.
     fn stop_etcd(&mut self, signal: SignalKind, patience: Duration) {
         let Some(etcd) = &self.etcd else { return };
         self.readiness.send_modify(Readiness::note_end);
@@ -229,8 +227,8 @@ impl Launch {
         child::kill(etcd.pid, signal.as_raw_value());
     }
 
-    /// Ends an etcd whose time to begin its log is over. It asks the members for their versions first, without a limit,
-    /// and one whose node died meanwhile never answers.
+    /// Stops an etcd that has not created its WAL by the deadline. etcd first requests each member's version without a
+    /// timeout, and hangs if a member's node has died in the meantime.
     fn end_without_log(&mut self, now: Instant) {
         let Some(etcd) = &mut self.etcd else { return };
         if etcd.log_by.take_if(|at| *at <= now).is_some() && !wal::has_wal(&etcd.order.data_dir).unwrap_or(true) {
@@ -271,7 +269,7 @@ impl Launch {
         }
     }
 
-    /// Sends a message to the agent; without a connection it is dropped, and the next hello has what counts.
+    /// Sends a message to the agent, or drops it if disconnected. The launcher resends its state when it reconnects.
     fn send(&self, message: ToAgent) {
         if let Some(link) = &self.link {
             _ = link.send(message);
@@ -357,7 +355,8 @@ impl Launch {
         match &self.etcd {
             Some(_) if ends => {
                 self.ending.get_or_insert(Ending::Signal(kind.as_raw_value()));
-                // An etcd was seen to take two minutes to end. What it acknowledged is on its disk.
+                // etcd has been seen to take 2 min to exit. Killing it is safe, because acknowledged writes are on
+                // disk.
                 self.stop_etcd(kind, STOP_PATIENCE);
             }
             Some(etcd) => child::kill(etcd.pid, kind.as_raw_value()),
@@ -366,7 +365,7 @@ impl Launch {
         None
     }
 
-    /// Runs what an order is about next: `etcdutl` if data is to be made first, else etcd. What cannot be run has ended.
+    /// Starts `etcdutl` if the order needs a restore first, or else etcd. A failure to spawn is handled as an exit.
     async fn start(&mut self, order: StartOrder) -> Option<u8> {
         let (plan, data_dir) = (order.plan, order.data_dir.clone());
         match self.spawn(order) {
@@ -404,13 +403,13 @@ impl Launch {
         Ok(())
     }
 
-    /// Collects children that ended; returns the status with which the launcher ends, if it does.
+    /// Reaps exited children. Returns an exit status if the launcher must exit.
     async fn collect(&mut self) -> Option<u8> {
         let ended = self.preparations.reap(self.etcd.as_ref().map(|etcd| etcd.pid))?;
         let etcd = self.etcd.take()?;
         self.stop = None;
         let ended = match (self.killed.take(), ended) {
-            // As it would have ended by itself.
+            // Report the status that etcd would have exited with by itself.
             (Some(KillCause::Done | KillCause::Idle), Ended::Signal(KILL)) => {
                 Ended::Signal(SignalKind::terminate().as_raw_value())
             }
@@ -436,7 +435,7 @@ impl Launch {
     async fn ended(&mut self, plan: u64, ended: Option<Ended>, kept: Kept, data_dir: &Path) -> Option<u8> {
         // A directory that cannot be read is not known to be empty.
         let had_wal = wal::has_wal(data_dir).unwrap_or(true);
-        // Nothing in a log without a commit was ever acknowledged, and the next start is not from it.
+        // A WAL without a commit has no acknowledged writes, and the next start does not use it.
         let had_wal = had_wal && !wal::is_unborn(data_dir).unwrap_or(false);
         let exit = Exit {
             plan,
@@ -455,8 +454,7 @@ impl Launch {
             _ = timeout(REPORT_PATIENCE, self.report()).await;
             return Some(match (self.ending, ended) {
                 (Some(Ending::Agent), _) => 0,
-                // A clean stop: etcd sends itself the signal again at its end, unless it is
-                // process 1, and ends with 0 if it is.
+                // After a clean shutdown, etcd re-raises the signal. As PID 1 it would exit with 0 instead.
                 (Some(Ending::Signal(sent)), Some(Ended::Signal(signal))) if sent == signal => 0,
                 (_, ended) => ended.map_or(COMMAND_NOT_FOUND, Ended::status),
             });
@@ -466,7 +464,7 @@ impl Launch {
         None
     }
 
-    /// Returns when the agent has taken note of the last exit.
+    /// Waits until the agent has acknowledged the last exit.
     async fn report(&mut self) {
         while self.unreported.is_some() {
             match self.events.recv().await {

@@ -1,4 +1,4 @@
-//! The launcher's connection to the agent, made anew whenever it is lost.
+//! The launcher's connection to the agent, which reconnects automatically.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -16,13 +16,13 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 /// Changes of the connection, and messages on it.
 #[derive(Debug)]
 pub(crate) enum LinkEvent {
-    /// It stands, and this channel leads to the agent.
+    /// The connection is established. The channel sends to the agent.
     Connected(mpsc::UnboundedSender<ToAgent>),
     Message(FromAgent),
     Lost,
 }
 
-/// Connects, and connects again, until the receiver of events is gone.
+/// Connects and reconnects until the receiver of `events` is dropped.
 pub(crate) async fn keep_connected(socket: PathBuf, events: mpsc::Sender<LinkEvent>) {
     let mut backoff = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
     let mut said = false;
@@ -45,7 +45,7 @@ pub(crate) async fn keep_connected(socket: PathBuf, events: mpsc::Sender<LinkEve
     }
 }
 
-/// Passes messages both ways until the connection ends; true if the agent said anything.
+/// Relays messages in both directions until the connection closes. Returns true if the agent sent any.
 async fn talk(stream: UnixStream, events: &mpsc::Sender<LinkEvent>) -> bool {
     let (from, mut to) = stream.into_split();
     let mut lines = Lines::new(from);

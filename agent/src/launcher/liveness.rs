@@ -1,11 +1,11 @@
-//! The liveness of etcd's container, for the kubelet.
+//! The liveness probe of the etcd container.
 //!
-//! An etcd that defragments its database answers nobody until it is done, for minutes if the database is large. The kubelet
-//! must not end it for that: the work would be lost, and begin anew. So a silent etcd counts as alive as long as the copy
-//! gets on that it writes.
+//! etcd does not respond during defragmentation, which takes minutes for a large database. If the kubelet killed it,
+//! the work would have to start over. So an unresponsive etcd counts as alive while its temporary copy of the database
+//! keeps changing.
 //!
 //! ```text
-//!   db.tmp.123 beside db ──▶ grows ──▶ takes the place of db ──▶ is read ──▶ etcd answers
+//!   db.tmp.123 is created ──▶ grows ──▶ replaces db ──▶ is read ──▶ etcd responds
 //! ```
 
 use std::ffi::OsString;
@@ -20,39 +20,38 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::readiness::{Readiness, says_ok};
 
-/// Time for which an answer of etcd counts if the kubelet does not ask, and interval at which one is asked that is silent.
+/// The polling intervals for a healthy etcd if the kubelet does not probe, and for an unresponsive etcd.
 const ASK_LATE: Duration = Duration::from_secs(15);
 const ASK_SOON: Duration = Duration::from_secs(1);
-/// The same of one that starts.
+/// The polling interval while etcd starts.
 const ASK_AT_ONCE: Duration = Duration::from_millis(100);
-/// Time that etcd gets to answer; it reads the store, and a disk may be slow for a while.
+/// The timeout of `/livez`. The check reads the store, and a disk can be slow for a while.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
-/// Silence for which an etcd is alive in any case: longer than from one slow answer to the next. The kubelet then asks six more
-/// times, ten seconds apart.
+/// How long etcd counts as alive after a successful check. This exceeds the gap between two slow responses. The kubelet
+/// then probes 6 more times, 10 s apart.
 const SILENCE: Duration = Duration::from_secs(45);
-/// Time without a change of the copy after which etcd does not work on it any more. etcd syncs it after 10,000 keys each, and
-/// in the end reads it from the disk as a whole: 8 GB, the largest database that it recommends, at 30 MB/s.
+/// How long the copy may stay unchanged before defragmentation is considered stalled. etcd syncs the copy every 10,000
+/// keys, and finally reads all of it from disk. This allows for 8 GB, etcd's recommended maximum, at 30 MB/s.
 const STANDSTILL: Duration = Duration::from_secs(300);
-/// The copy's name begins so in all releases of etcd; the rest is random.
+/// The prefix of the copy's file name in all etcd releases. The rest is random.
 const COPY: &str = "db.tmp";
 
-/// The copies beside a database, with their sizes and the times of their last changes. These are compared with each other
-/// only, and with no clock.
+/// The name, size and mtime of each temporary copy of the database. An mtime is never compared with a clock.
 type Copies = Vec<(OsString, u64, Option<SystemTime>)>;
 
-/// The signs of life of the etcd that runs.
+/// The evidence that the running etcd is alive.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct SignsOfLife {
-    /// The time of its last answer.
+    /// The time of the last successful check.
     answered: Option<Instant>,
-    /// The copies, as seen last during the present silence.
+    /// The copies as last seen since etcd stopped responding.
     copies: Copies,
-    /// The last time at which they were others than before.
+    /// When the copies last changed.
     worked: Option<Instant>,
 }
 
 impl SignsOfLife {
-    /// Notes an answer, or the copies that an etcd without an answer has.
+    /// Records a check: `None` if it succeeded, or else the current copies.
     fn note(&mut self, silent_with: Option<Copies>, now: Instant) {
         match silent_with {
             None => {
@@ -61,24 +60,24 @@ impl SignsOfLife {
                     ..Self::default()
                 }
             }
-            // The end of a copy is a change, too: etcd is then about to read it.
+            // A copy that disappears is progress too: etcd has renamed it and is about to read it.
             Some(copies) if copies != self.copies => (self.copies, self.worked) = (copies, Some(now)),
             Some(_) => {}
         }
     }
 
-    /// True if the last sign is not too long ago.
+    /// Whether etcd has responded or made progress recently.
     fn last(&self, now: Instant) -> bool {
         let within = |at: Option<Instant>, time| at.is_some_and(|at| now.duration_since(at) < time);
         within(self.answered, SILENCE) || within(self.worked, STANDSTILL)
     }
 
-    /// True once etcd has answered.
+    /// True once a check has succeeded.
     pub(super) fn has_started(&self) -> bool {
         self.answered.is_some()
     }
 
-    /// Answers the startup probe of a pod that has one.
+    /// The response to the startup probe, if the pod has one.
     pub(super) fn answer_start(&self) -> Answer {
         match self.has_started() {
             true => Answer::text(StatusCode::OK, "ok\n"),
@@ -86,10 +85,10 @@ impl SignsOfLife {
         }
     }
 
-    /// Answers the kubelet; `runs` is true if etcd does.
+    /// The response to the liveness probe. `runs` is true if etcd is running.
     pub(super) fn answer(&self, runs: bool, now: Instant) -> Answer {
         let why = match runs {
-            // A joiner may wait for a sick cluster for days.
+            // A joining member may wait days for an unhealthy cluster.
             _ if !self.has_started() => return Answer::text(StatusCode::OK, "etcd has not started yet\n"),
             true if self.last(now) => return Answer::text(StatusCode::OK, "ok\n"),
             true => "etcd is not responding and is not being defragmented",
@@ -99,7 +98,7 @@ impl SignsOfLife {
     }
 }
 
-/// Asks etcd whenever the kubelet has asked, and looks at its copies while it is silent, for as long as this is polled.
+/// Checks etcd after each liveness probe, and tracks its copies while it is unresponsive. Runs until dropped.
 pub(super) async fn watch(mut etcd: watch::Receiver<Readiness>, life: &watch::Sender<SignsOfLife>, probed: &Notify) {
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
     let mut kept = None;
@@ -119,7 +118,7 @@ pub(super) async fn watch(mut etcd: watch::Receiver<Readiness>, life: &watch::Se
     }
 }
 
-/// Looks for copies in a data directory; what cannot be read is none.
+/// Lists the copies in a data directory, and skips unreadable entries.
 fn copies(data_dir: &Path) -> Copies {
     let entries = std::fs::read_dir(data_dir.join("member/snap")).into_iter().flatten();
     let copies = entries.flatten().filter_map(|entry| {
@@ -143,7 +142,7 @@ mod tests {
         Some(vec![("db.tmp.1".into(), size, None)])
     }
 
-    /// An etcd that has answered, and the time then.
+    /// The state after a successful check, and the time of that check.
     fn healthy() -> (SignsOfLife, Instant) {
         let (mut life, now) = (SignsOfLife::default(), Instant::now());
         assert!(!life.last(now));
@@ -161,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn an_etcd_that_is_silent_without_a_copy_is_dead_after_a_while() {
+    fn an_unresponsive_etcd_fails_liveness_unless_it_defragments() {
         let (mut life, now) = healthy();
         let late = now + SILENCE;
         life.note(Some(vec![]), late - MOMENT);
@@ -175,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_etcd_is_alive_while_its_copy_grows_and_takes_the_place_of_the_database() {
+    fn an_unresponsive_etcd_is_alive_while_defragmentation_progresses() {
         let (mut life, mut now) = healthy();
         for size in 1..100 {
             now += STANDSTILL - MOMENT;
@@ -190,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_that_was_left_behind_keeps_no_dead_etcd_alive() {
+    fn a_stale_copy_does_not_keep_etcd_alive() {
         let (mut life, now) = healthy();
         for seconds in 0..STANDSTILL.as_secs() {
             life.note(copy(7), now + Duration::from_secs(seconds));
@@ -199,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_is_another_one_once_something_was_written() {
+    fn a_write_to_the_copy_is_detected() {
         let data_dir = tempfile::tempdir().unwrap();
         assert_eq!(copies(data_dir.path()), vec![]);
         let folder = data_dir.path().join("member/snap");

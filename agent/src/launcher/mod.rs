@@ -1,12 +1,12 @@
-//! The launcher, process 1 of etcd's container: `muster-launcher launch`.
+//! The launcher, PID 1 of the etcd container: `muster-launcher launch`.
 //!
-//! - The launcher decides nothing: it runs etcd as the agent orders, and reports its end. It adds only the tuning
-//!   `defaults` that depend on etcd's container.
-//! - etcd outlives the agent: a lost connection changes nothing for etcd.
-//! - The holder of the volume's lock is the only one that runs etcd on it.
+//! - The launcher makes no decisions. It runs etcd as the agent orders, and reports its exit. It adds only the tuning
+//!   `defaults` that depend on the etcd container.
+//! - etcd keeps running if the connection to the agent is lost.
+//! - Only the holder of the volume lock runs etcd on that volume.
 //!
-//! It uses the socket's protocol and the volume's lock, and nothing of the API server, of etcd's
-//! clients or of the agent: each pod has a copy of its executable, which is to be small.
+//! Each pod has a copy of the executable, so it must stay small. It uses the socket protocol and the volume lock, but
+//! not the Kubernetes client, the etcd client or the sidecar's code.
 
 pub(crate) mod config;
 mod defaults;

@@ -1,4 +1,4 @@
-//! Runs `etcdutl` beside an etcd that serves, and kills it before memory or disk space runs out.
+//! Runs `etcdutl` while etcd is serving, and kills it before memory or disk space runs out.
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -34,7 +34,7 @@ impl Preparations {
         self.last.clone().unwrap_or(Preparer::Idle)
     }
 
-    /// Starts a preparation with the `etcdutl` beside `etcd`, unless one runs.
+    /// Starts a preparation with the image's `etcdutl`, unless one is running.
     pub(super) fn start(&mut self, etcd: &Path, order: PrepareOrder) {
         if self.running.is_empty() {
             self.last = Some(Preparer::Running);
@@ -42,7 +42,7 @@ impl Preparations {
         }
     }
 
-    /// Waits for the outcome; none at once if nothing runs. Cancelling this loses nothing.
+    /// Waits for the outcome, or returns `None` immediately if nothing is running. Cancel-safe.
     pub(super) async fn finished(&mut self) -> Option<Preparer> {
         self.last = Some(self.running.join_next().await?.unwrap_or(Preparer::Idle));
         self.last.clone()
@@ -83,7 +83,7 @@ async fn prepare(etcd: PathBuf, order: PrepareOrder, memory: Memory) -> Preparer
     Preparer::Failed { snapshot, why, stderr }
 }
 
-/// Makes the data directory. `tail` gets the output of an `etcdutl` that fails by itself.
+/// Restores the data directory. `tail` receives the stderr of `etcdutl` if it fails by itself.
 fn make(etcd: &Path, order: &PrepareOrder, memory: &Memory, tail: &mut Option<Tail>) -> io::Result<()> {
     let mut command = programs::etcdutl(etcd, &order.restore)?;
     check(
@@ -112,7 +112,7 @@ fn make(etcd: &Path, order: &PrepareOrder, memory: &Memory, tail: &mut Option<Ta
     programs::take_over(&order.restore, &order.data_dir)
 }
 
-/// Checks that the order stands, that the rest of the copy fits on the volume, and that `more` bytes of memory are free.
+/// Checks that the order is not canceled, the rest of the copy fits on the volume, and `more` bytes of memory are free.
 fn check(order: &PrepareOrder, memory: &Memory, more: u64) -> io::Result<()> {
     let size = |file: &Path| file.metadata().map(|file| file.len());
     let whole = size(&order.snapshot).map_err(|_| io::Error::other("the snapshot was deleted"))?;
@@ -128,7 +128,7 @@ impl Etcdutl {
     /// Lowers its priority for CPU and memory, as far as the kernel allows.
     fn yield_to_etcd(&self, cgroup: &Path) {
         _ = setpriority_pgrp(Some(Pid::from_child(&self.0)), NICE);
-        // Where a victim takes its container with it, a higher score would draw the node's OOM killer to etcd.
+        // With `memory.oom.group`, an OOM kill takes down the entire container, so a higher score would endanger etcd.
         if !fs::read_to_string(cgroup.join("memory.oom.group")).is_ok_and(|text| text.trim() == "1") {
             _ = fs::write(format!("/proc/{}/oom_score_adj", self.0.id()), "1000");
         }

@@ -57,7 +57,7 @@ pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
     }
 }
 
-/// Listens on every address, of both families where there are two.
+/// Listens on all addresses, dual-stack if possible.
 async fn listen(port: u16) -> TcpListener {
     let mut said = false;
     loop {

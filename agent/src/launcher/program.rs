@@ -1,7 +1,7 @@
-//! `muster-launcher`: the command line of the program in etcd's container.
+//! The command line of `muster-launcher`.
 //!
-//! Each pod has a copy of this program, so it is to be small: it has no parser of arguments, and no TLS. The pod template
-//! starts it, with one word.
+//! Each pod has a copy of this executable, so it has no argument parser and no TLS, to stay small. The pod template
+//! passes a single subcommand.
 
 use std::process::ExitCode;
 
@@ -16,7 +16,7 @@ const USAGE: u8 = 2;
 /// The exit code for a program that cannot be run, as in a shell.
 const NOT_FOUND: u8 = 127;
 
-/// Plays the role that the command line names, to its end.
+/// Runs the `muster-launcher` subcommand that the command line names.
 #[must_use]
 pub fn run_beside_etcd() -> ExitCode {
     let variable = |name: &str| std::env::var(name).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The programs of etcd's image that the launcher runs: etcd, and `etcdutl` for a cluster that begins with a snapshot.
+//! Spawns programs from the etcd image: etcd, and `etcdutl` to restore a snapshot.
 
 use std::fs::{self, File};
 use std::io;
@@ -22,24 +22,24 @@ pub(super) fn missing(etcd: &Path) -> Vec<String> {
         .collect()
 }
 
-/// Runs what an order is about next: `etcdutl` if data is to be made first, else `etcd`.
+/// Spawns `etcdutl` if the order needs a restore first, or else `etcd`.
 ///
 /// # Errors
-/// The program cannot be run, or remains of an earlier attempt cannot be deleted.
+/// The program cannot be run, or the leftovers of an earlier attempt cannot be deleted.
 pub(super) fn spawn(etcd: &Path, order: &StartOrder) -> io::Result<Child> {
     if let Some(restore) = &order.restore {
         return run(&mut etcdutl(etcd, restore)?);
     }
     let mut command = command(etcd, &order.args);
     if order.learner_places > 1 {
-        // etcd 3.5 has one place, and would refuse the flag; this it only mentions.
+        // etcd 3.5 allows only one learner. It would reject the flag, but only warns about the variable.
         command.env("ETCD_MAX_LEARNERS", order.learner_places.to_string());
     }
     defaults::add(&mut command, etcd, &order.args);
     run(&mut command)
 }
 
-/// The command that makes a data directory, after the remains of an earlier attempt are deleted.
+/// Deletes the leftovers of an earlier attempt, and returns the restore command.
 pub(super) fn etcdutl(etcd: &Path, restore: &RestoreOrder) -> io::Result<Command> {
     remove(&restore.made)?;
     Ok(command(&etcd_image::path(etcd, ETCDUTL), &restore.args))
@@ -48,7 +48,7 @@ pub(super) fn etcdutl(etcd: &Path, restore: &RestoreOrder) -> io::Result<Command
 fn command(program: &Path, args: &[String]) -> Command {
     let mut command = Command::new(program);
     command.args(args).stdin(Stdio::null()).stderr(Stdio::piped());
-    // The agent's arguments are all that counts: etcd would take settings from here too.
+    // etcd also reads flags from the environment, but only the agent's arguments may configure it.
     for name in Reader::Etcd.unwanted() {
         command.env_remove(name);
     }
@@ -63,18 +63,18 @@ pub(super) fn run(command: &mut Command) -> io::Result<Child> {
     })
 }
 
-/// Gives the data that `etcdutl` has made the name under which etcd finds it. What is not on the disk by then could be half a
-/// cluster after a crash.
+/// Renames the output of `etcdutl` to `data_dir`. Syncs it first, so that a crash cannot leave partial data there.
 ///
 /// # Errors
-/// The data cannot be made durable, or other data is there. Then etcd must not start: it would found an empty cluster.
+/// The sync failed, or `data_dir` has other data. etcd must not start then, because it would bootstrap an empty
+/// cluster.
 pub(super) fn take_over(restore: &RestoreOrder, data_dir: &Path) -> io::Result<()> {
     sync_all(&restore.made)?;
     fs::rename(&restore.made, data_dir)?;
     data_dir.parent().map_or(Ok(()), |root| File::open(root)?.sync_all())
 }
 
-/// Syncs a folder with everything in it.
+/// Syncs a directory recursively.
 fn sync_all(folder: &Path) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;

@@ -1,8 +1,9 @@
-//! The readiness of etcd's container, for the kubelet; [`super::liveness`] has the other half of its health.
+//! The readiness probe of the etcd container. See also [`super::liveness`].
 //!
-//! Services go by it, and an etcd that is about to leave has to say no while it still serves the clients it has. etcd
-//! itself knows no such state, so the launcher answers in its place: what etcd says, unless the agent has said that the
-//! pod is drained, or etcd does not run. The launcher is process 1 of the container: no agent is needed for it.
+//! Services route by readiness, so a leaving member must become unready while it still serves its existing clients.
+//! etcd has no such state, so the launcher serves the probe. It reports etcd's own readiness, unless the agent is
+//! draining the pod or etcd is stopping or stopped. The launcher is PID 1 of the container, so the probe works without
+//! the agent.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -16,42 +17,43 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::net::http_get::{HttpConnection, ask_for};
 
-/// Interval at which an etcd that is not ready is asked.
+/// The polling interval while etcd is not ready.
 const ASK_SOON: Duration = Duration::from_millis(100);
-/// Time for which what one that is ready has said counts at the least, and at the most.
+/// The minimum and maximum polling interval while etcd is ready.
 const ASK: Duration = Duration::from_millis(900);
 const ASK_LATE: Duration = Duration::from_secs(5);
-/// Time that etcd gets to answer; its own probe reads the store.
+/// The timeout of `/readyz`, which reads the store.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
-/// Answers in a row that may be missing: a slow disk is no reason to send all clients away.
+/// The number of consecutive failed checks that are tolerated, so that a slow disk does not turn all clients away.
 const MISSES: u8 = 2;
 
 /// The readiness, and the facts behind it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Readiness {
-    /// The data directory of the etcd that runs, if one does.
+    /// The data directory, if etcd is running.
     pub(super) runs: Option<PathBuf>,
-    /// True if the agent has said that Services shall send no new clients.
+    /// True if the agent wants Services to send no new clients.
     pub(crate) draining: bool,
-    /// True if etcd was told to end: it answers for a while, and no new client must come, whatever the agent makes of that.
+    /// True if etcd is shutting down. It still responds for a while, but must get no new clients, even without
+    /// draining.
     ends: bool,
-    /// True if etcd has said that it is ready, and has not been silent for long since.
+    /// True if etcd has reported ready, and has not failed too many checks since.
     ready: bool,
     misses: u8,
 }
 
 impl Readiness {
-    /// Notes that etcd was started with a data directory, or has ended: it has yet to say that it is ready.
+    /// Records that etcd has started with this data directory, or has exited. Either resets its readiness.
     pub(crate) fn note_run(&mut self, runs: Option<PathBuf>) {
         (self.runs, self.ready, self.misses, self.ends) = (runs, false, 0, false);
     }
 
-    /// Notes that etcd was told to end.
+    /// Records that etcd was signaled to shut down.
     pub(super) fn note_end(&mut self) {
         self.ends = true;
     }
 
-    /// Notes an answer of etcd, or that there was none.
+    /// Records the result of a check.
     fn note_answer(&mut self, ready: bool) {
         if ready {
             (self.ready, self.misses) = (true, 0);
@@ -77,7 +79,7 @@ impl Readiness {
     }
 }
 
-/// Asks etcd, for as long as it is polled.
+/// Polls etcd's readiness until the future is dropped.
 pub(super) async fn ask(readiness: watch::Sender<Readiness>, probed: &Notify) {
     let etcd = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
     let mut changes = readiness.subscribe();
@@ -90,7 +92,8 @@ pub(super) async fn ask(readiness: watch::Sender<Readiness>, probed: &Notify) {
         let ready = says_ready(etcd, was_ready, &mut kept).await;
         readiness.send_modify(|now| now.note_answer(ready && now.runs.is_some()));
         if readiness.borrow().ready {
-            // The kubelet asks once a second. This process is awake then, and has the answer for the next time.
+            // Check right after the kubelet's probe, which wakes this process every second anyway. The next probe gets
+            // the result.
             let asked = Instant::now();
             let next = async {
                 while asked.elapsed() < ASK {
@@ -104,20 +107,20 @@ pub(super) async fn ask(readiness: watch::Sender<Readiness>, probed: &Notify) {
     }
 }
 
-/// Asks etcd whether it is ready. A first yes must be repeated: a joiner may check that it is no learner before it knows any member,
-/// then wait for its linearizable read, and say yes as a learner.
+/// Checks `/readyz`, and confirms a first success with a second request. A joining etcd can pass the non-learner check
+/// before it knows any members, then wait for its linearizable read, and so report ready as a learner.
 async fn says_ready(etcd: SocketAddr, was_ready: bool, kept: &mut Option<HttpConnection>) -> bool {
     says_ok(etcd, "/readyz", ANSWER_TIMEOUT, kept).await
         && (was_ready || says_ok(etcd, "/readyz", ANSWER_TIMEOUT, kept).await)
 }
 
-/// Asks etcd for its health; one that takes longer than `within` does not say that it is well.
+/// Whether a health endpoint of etcd returns 200 before the timeout.
 pub(super) async fn says_ok(etcd: SocketAddr, path: &str, within: Duration, kept: &mut Option<HttpConnection>) -> bool {
     matches!(timeout(within, ask_etcd(etcd, path, kept)).await, Ok(Ok(true)))
 }
 
-/// Asks etcd, over the connection of the last time if that still stands: each second another one would cost both sides more
-/// than the answer.
+/// Requests a health endpoint, and reuses the last connection if it is still open. A new connection every second would
+/// cost both sides more than the request.
 async fn ask_etcd(etcd: SocketAddr, path: &str, kept: &mut Option<HttpConnection>) -> anyhow::Result<bool> {
     let mut connection = match kept.take().filter(HttpConnection::is_ready) {
         Some(kept) => kept,
@@ -145,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn etcd_is_ready_once_it_says_so_and_a_missing_answer_or_two_change_nothing() {
+    fn readiness_tolerates_two_failed_checks() {
         let mut readiness = Readiness::default();
         readiness.note_run(Some("data".into()));
         readiness.note_answer(false);
@@ -162,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_drained_pod_is_not_ready_and_neither_is_one_whose_etcd_has_ended() {
+    fn a_pod_is_not_ready_while_it_drains_or_etcd_stops() {
         let mut readiness = Readiness::default();
         readiness.note_run(Some("data".into()));
         readiness.note_answer(true);
@@ -175,13 +178,13 @@ mod tests {
         assert!(!is_ready(&readiness));
         readiness.note_run(None);
         assert!(!is_ready(&readiness));
-        // The next run has yet to say it.
+        // A restarted etcd must report ready again.
         readiness.note_run(Some("data".into()));
         assert!(!is_ready(&readiness));
     }
 
     #[tokio::test]
-    async fn a_kubelet_hears_it_when_etcd_is_ready_and_when_the_pod_is_drained() {
+    async fn an_open_probe_returns_when_readiness_changes() {
         let free = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = free.local_addr().unwrap();
         drop(free);
@@ -212,7 +215,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn etcd_is_asked_over_one_connection_and_over_another_when_that_has_ended() {
+    async fn checks_reuse_a_connection_until_it_closes() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let etcd = listener.local_addr().unwrap();
         let made = Arc::new(AtomicUsize::new(0));
@@ -228,7 +231,7 @@ mod tests {
             assert!(ask_etcd(etcd, "/readyz", &mut kept).await.unwrap());
         }
         assert_eq!(made.load(Ordering::SeqCst), 1);
-        // etcd was started anew.
+        // etcd has restarted.
         let gone = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let ending = TcpStream::connect(gone.local_addr().unwrap()).await.unwrap();
         drop(gone);
@@ -240,7 +243,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_joiner_that_says_yes_once_is_not_ready() {
+    async fn a_first_successful_check_must_be_confirmed() {
         for (was_ready, yeses, ready) in [(false, 1, false), (false, 2, true), (true, 1, true)] {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             let etcd = listener.local_addr().unwrap();

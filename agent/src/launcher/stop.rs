@@ -12,30 +12,30 @@ use tokio::time::Instant;
 
 use super::requests;
 
-/// Pause between two looks at its files.
+/// The interval between checks of etcd's open files.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// An etcd that was told to end.
+/// An etcd shutdown in progress.
 #[derive(Debug)]
 pub(super) struct GracefulStop {
     pid: Pid,
-    /// Its data directory, if it was seen to have files open there.
+    /// The data directory, if etcd had files open there when the shutdown began.
     data_dir: Option<PathBuf>,
     deadline: Instant,
     /// The task that finishes when only streams are left. Dropping it cancels it.
     requests: JoinSet<()>,
-    /// The time of the next look.
+    /// The time of the next check.
     pub(super) due: Instant,
 }
 
-/// The cause for which it is killed.
+/// Why the launcher kills etcd.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum KillCause {
-    /// It has closed its data.
+    /// etcd has closed its data files.
     Done,
-    /// It has finished its requests, and only waits for streams.
+    /// etcd has finished its requests, and only waits for streams.
     Idle,
-    /// Its time is over.
+    /// The deadline has passed.
     Overdue,
 }
 
@@ -52,7 +52,7 @@ impl KillCause {
 }
 
 impl GracefulStop {
-    /// Begins before the signal is sent.
+    /// Must be called before the signal is sent.
     pub(super) fn new(pid: Pid, data_dir: &Path, deadline: Instant) -> Self {
         let data_dir = data_dir.canonicalize().ok().filter(|dir| holds(pid, dir) == Some(true));
         Self {
@@ -64,16 +64,16 @@ impl GracefulStop {
         }
     }
 
-    /// Has the time be over at `deadline`, if that is earlier.
+    /// Brings the deadline forward, if `deadline` is earlier.
     pub(super) fn hurry(&mut self, deadline: Instant) {
         self.deadline = self.deadline.min(deadline);
     }
 
-    /// Looks whether etcd is to be killed now.
+    /// Checks whether etcd should be killed now.
     pub(super) fn look(&mut self, now: Instant) -> Option<KillCause> {
         self.due = now + LOOK;
         match &self.data_dir {
-            // Twice: a list of files is not of one moment, and the log may just have gone on in another file.
+            // Check twice: listing open files is not atomic, and the WAL may just have moved to a new segment.
             Some(dir) if (0..2).all(|_| holds(self.pid, dir) == Some(false)) => Some(KillCause::Done),
             _ if self.requests.try_join_next().is_some() => Some(KillCause::Idle),
             _ => (self.deadline <= now).then_some(KillCause::Overdue),
@@ -81,7 +81,7 @@ impl GracefulStop {
     }
 }
 
-/// True if the process has a file open below `dir`; none if that cannot be seen.
+/// Whether the process has a file open under `dir`. `None` if `/proc` cannot be read.
 fn holds(pid: Pid, dir: &Path) -> Option<bool> {
     for descriptor in std::fs::read_dir(format!("/proc/{}/fd", pid.as_raw_pid())).ok()? {
         match descriptor.ok()?.path().read_link() {

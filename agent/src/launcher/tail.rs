@@ -1,4 +1,4 @@
-//! The first line and the last ones of etcd's stderr, for the agent; every byte goes on to the container's log.
+//! Forwards etcd's stderr to the container log, and keeps the first line and the last lines for the agent.
 
 use std::collections::VecDeque;
 use std::io::{Read, Write};
@@ -10,27 +10,26 @@ use tokio::sync::oneshot;
 /// The lines of a stream that are kept.
 #[derive(Debug, Default)]
 pub(crate) struct Kept {
-    /// The very first one: to a wrong flag etcd says what is wrong, and then its whole usage.
+    /// The first line. For an invalid flag, etcd prints the error first and then its long usage text.
     pub(crate) first: Option<String>,
-    /// The last ones, oldest first.
+    /// The last lines, oldest first.
     pub(crate) last: VecDeque<String>,
 }
 
-/// A stream that goes somewhere else, of which lines are kept.
+/// Captures lines of a stream while forwarding it.
 #[derive(Debug)]
 pub(crate) struct Tail {
     kept: Arc<Mutex<Kept>>,
     ended: oneshot::Receiver<()>,
 }
 
-/// Lines that are kept.
+/// The number of trailing lines to keep.
 const LINES: usize = 40;
-/// Bytes of a line that are kept.
+/// Captured lines are truncated to this length.
 const LINE_BYTES: usize = 4096;
 
 impl Tail {
-    /// Copies `from` to `to`, in a thread of its own: the reader of `to` may be slow, and
-    /// that must not keep a signal from being passed on.
+    /// Copies `from` to `to` on a separate thread, so that a slow reader of `to` cannot delay signal forwarding.
     pub(crate) fn tee(from: impl Read + Send + 'static, to: impl Write + Send + 'static) -> std::io::Result<Self> {
         let kept = Arc::<Mutex<Kept>>::default();
         let (end, ended) = oneshot::channel();
@@ -42,8 +41,7 @@ impl Tail {
         Ok(Self { kept, ended })
     }
 
-    /// The lines, once the stream has ended; a stream that a grandchild still holds
-    /// open is not waited for long.
+    /// Returns the lines after EOF. Waits only briefly, because a grandchild may still hold the stream open.
     pub(crate) async fn finish(self) -> Kept {
         _ = tokio::time::timeout(Duration::from_millis(200), self.ended).await;
         std::mem::take(&mut *self.kept.lock().unwrap_or_else(PoisonError::into_inner))
@@ -68,7 +66,7 @@ fn copy(mut from: impl Read, mut to: impl Write, kept: &Mutex<Kept>) {
             Err(error) if error.kind() == std::io::ErrorKind::Interrupted => continue,
             Err(_) => break,
         };
-        // A stderr that nobody reads is no reason to stop reading the child's.
+        // Keep reading the child's stderr even if forwarding fails.
         _ = to.write_all(read).and_then(|()| to.flush());
         for piece in read.split_inclusive(|&byte| byte == b'\n') {
             let whole = piece.ends_with(b"\n");
@@ -91,7 +89,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_last_lines_are_kept_and_every_byte_goes_on() {
+    async fn the_last_lines_are_kept_and_every_byte_is_forwarded() {
         let text: String = (0..100).map(|i| format!("line {i}\n")).collect::<String>() + "the end";
         let (ours, theirs) = std::os::unix::net::UnixStream::pair().unwrap();
         let tail = Tail::tee(std::io::Cursor::new(text.clone()), ours).unwrap();
@@ -106,7 +104,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_line_without_end_is_cut_and_does_not_swallow_the_next() {
+    async fn a_long_line_is_truncated_and_the_next_is_kept() {
         let text = "x".repeat(3 * LINE_BYTES) + "\nnext\n";
         let tail = Tail::tee(std::io::Cursor::new(text), std::io::sink()).unwrap();
         let lines = tail.finish().await.last;

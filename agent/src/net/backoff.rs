@@ -1,10 +1,10 @@
-//! Pauses between attempts, each twice as long as the one before, by the crate `backon`.
+//! Exponential backoff, built on the `backon` crate.
 
 use std::time::Duration;
 
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 
-/// Pauses of attempts that go on until one succeeds.
+/// An endless sequence of retry delays that double up to a maximum.
 #[derive(Debug)]
 pub(crate) struct Backoff {
     builder: ExponentialBuilder,
@@ -13,15 +13,15 @@ pub(crate) struct Backoff {
 }
 
 impl Backoff {
-    /// Pauses from `first` to `longest`, all of the same lengths: for a neighbour in the pod.
+    /// A backoff without jitter, for a server in the same pod.
     pub(crate) fn new(first: Duration, longest: Duration) -> Self {
         Self::over(Self::builder(first, longest), longest)
     }
 
-    /// Pauses that are longer by a random part, up to twice as long: for a server that many clients share.
+    /// A backoff whose jitter can double each delay, for a server with many clients.
     pub(crate) fn with_jitter(first: Duration, longest: Duration) -> Self {
         Self::over(
-            // Its own seed is the same in every process.
+            // backon's default seed is the same in every process.
             Self::builder(first, longest)
                 .with_jitter()
                 .with_jitter_seed(rand::random()),
@@ -44,12 +44,12 @@ impl Backoff {
         }
     }
 
-    /// The next pause.
+    /// The next delay.
     pub(crate) fn pause(&mut self) -> Duration {
         self.pauses.next().unwrap_or(self.longest)
     }
 
-    /// Begins anew with the first pause.
+    /// Returns to the initial delay.
     pub(crate) fn reset(&mut self) {
         self.pauses = self.builder.build();
     }
@@ -63,7 +63,7 @@ mod tests {
     const LONGEST: Duration = Duration::from_millis(500);
 
     #[test]
-    fn pauses_double_up_to_the_longest_and_never_end() {
+    fn delays_double_up_to_the_maximum() {
         let mut backoff = Backoff::new(FIRST, LONGEST);
         let millis: Vec<_> = (0..100).map(|_| backoff.pause().as_millis()).collect();
         assert_eq!(millis[..4], [100, 200, 400, 500]);
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn jitter_at_most_doubles_a_pause_and_differs() {
+    fn jitter_is_random_and_at_most_doubles_a_delay() {
         let pauses = || {
             let mut backoff = Backoff::with_jitter(FIRST, LONGEST);
             [backoff.pause(), backoff.pause(), backoff.pause()]

@@ -1,4 +1,4 @@
-//! HTTP requests to a neighbour, in plain text; `secure_get` has those over TLS.
+//! Plaintext HTTP GET requests. See `secure_get` for TLS.
 
 use std::fmt::Display;
 use std::time::Duration;
@@ -9,16 +9,17 @@ use hyper::body::Bytes;
 use muster_http::client::Connection;
 use tokio::net::{TcpStream, ToSocketAddrs};
 
-/// Bytes of an answer at most. The longest are etcd's metrics: up to 180,000 bytes, and more with `--metrics=extensive`.
+/// The maximum size of a response body. The largest is etcd's metrics: up to 180 kB, or more with
+/// `--metrics=extensive`.
 const LONGEST: usize = 512 * 1024;
 
 pub(crate) type HttpConnection = Connection<Empty<Bytes>>;
 
-/// Asks `host` (with its port) for `path`; returns the answer with its whole body. The launcher gives an address, and does
-/// without the C library's code for names.
+/// Gets `path` from `host`, which includes the port, and buffers the body. The launcher passes an IP address, so that
+/// it does not link libc's resolver.
 ///
 /// # Errors
-/// No answer within `within`, or too long a one. The status of an answer is the caller's to judge.
+/// The request failed or timed out, or the body is too large. The caller must check the HTTP status.
 pub(crate) async fn http_get(
     host: impl ToSocketAddrs + Display,
     path: &str,
@@ -31,10 +32,10 @@ pub(crate) async fn http_get(
     tokio::time::timeout(within, work).await?
 }
 
-/// Makes one request.
+/// Sends a GET request on an open connection.
 ///
 /// # Errors
-/// No answer, or too long a one.
+/// The request failed, or the body is too large.
 pub(crate) async fn ask_for(
     connection: &mut HttpConnection,
     host: impl Display,

@@ -1,14 +1,14 @@
-//! Requests by the answers that they got, as the metrics show them.
+//! Request counters for the metrics, labeled by result.
 
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 
-/// Numbers of requests by one label, whose values are few. All clones count together.
+/// Request counters with one low-cardinality label. Clones share the counters.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RequestCounts(Family<[(&'static str, String); 1], Counter>);
 
 impl RequestCounts {
-    /// Counts a request with this answer.
+    /// Counts a request with this label value.
     pub(crate) fn count(&self, label: &'static str, answer: impl ToString) {
         self.0.get_or_create(&[(label, answer.to_string())]).inc();
     }

@@ -1,4 +1,4 @@
-//! HTTP requests to a neighbour, over TLS if the cluster uses it.
+//! HTTP GET requests within the cluster, over TLS if the cluster uses it.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -12,10 +12,10 @@ use tokio::net::TcpStream;
 use crate::net::http_get::{HttpConnection, ask_for};
 use crate::pod::certificates::Certificates;
 
-/// The same as [`http_get`](crate::net::http_get::http_get), over TLS if the cluster uses it.
+/// Like [`http_get`](crate::net::http_get::http_get), but over TLS if the cluster uses it.
 ///
 /// # Errors
-/// As there, or the other side is not of the cluster.
+/// As for `http_get`, or the server's certificate does not belong to this cluster.
 pub(crate) async fn secure_get(
     certificates: &Certificates,
     host: &str,
@@ -33,18 +33,18 @@ pub(crate) async fn secure_get(
     tokio::time::timeout(within, work).await?
 }
 
-/// Connections that are kept for the next request: a TLS session costs more than an answer, and an agent that joins or
-/// leaves asks all others ten times a second. The other side ends them after a few seconds.
+/// A pool of idle connections. A TLS handshake costs more than a request, and a joining or leaving agent polls all
+/// others 10 times per second. The server closes connections after a few seconds.
 #[derive(Debug, Default)]
 pub(crate) struct KeptConnections {
     idle: Mutex<BTreeMap<String, HttpConnection>>,
 }
 
 impl KeptConnections {
-    /// The same as [`secure_get`], on a connection that is there already if there is one.
+    /// Like [`secure_get`], but reuses an idle connection if possible.
     ///
     /// # Errors
-    /// As there.
+    /// As for [`secure_get`].
     pub(crate) async fn get(
         &self,
         certificates: &Certificates,
@@ -67,7 +67,7 @@ impl KeptConnections {
         tokio::time::timeout(within, work).await?
     }
 
-    /// Nobody else uses it meanwhile, and one without an answer is not kept.
+    /// Removes a connection from the pool, so that it is not shared and is dropped if its request fails.
     fn take(&self, host: &str) -> Option<HttpConnection> {
         self.idle().remove(host).filter(HttpConnection::is_ready)
     }
@@ -89,7 +89,7 @@ pub(crate) async fn connect(
     host: &str,
 ) -> anyhow::Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<>> {
     let stream = TcpStream::connect(host).await?;
-    // Else the request waits behind the end of the handshake for an acknowledgement that is delayed by 40 ms.
+    // Otherwise Nagle's algorithm holds the request for 40 ms, until the delayed ACK of the handshake.
     stream.set_nodelay(true)?;
     Ok(certificates.connect(stream).await?)
 }
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_connection_that_the_other_side_ends_is_replaced() {
+    async fn a_connection_closed_by_the_server_is_replaced() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let host = listener.local_addr().unwrap().to_string();
         tokio::spawn(muster_http::serve(listener, |path| Answer::text(StatusCode::OK, path)));

@@ -1,7 +1,7 @@
-//! The certificates of a cluster with TLS, as the kubelet keeps them in the pod.
+//! The TLS certificates that the kubelet mounts in the pod.
 //!
-//! They are read for each new connection: a renewed one counts from then on, and nothing has to look for changes. A
-//! connection that lasts needs none again.
+//! They are read for each new connection, so renewals take effect without a file watch. Established connections do not
+//! need them again.
 
 use std::io;
 use std::path::PathBuf;
@@ -37,7 +37,7 @@ pub(crate) struct Certificates {
     trust: Option<String>,
 }
 
-/// The time in which a certificate is valid, in seconds since 1970. The one that ends first is the least.
+/// A certificate's validity period, in Unix seconds. Ordered by expiry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Validity {
     pub(crate) end: i64,
@@ -61,7 +61,7 @@ impl Certificates {
         }
     }
 
-    /// The same certificates in a pod that understands plain text, too.
+    /// Also accepts plaintext connections.
     #[cfg(test)]
     pub(crate) fn optional(self) -> Self {
         Self { optional: true, ..self }
@@ -72,7 +72,7 @@ impl Certificates {
         self.name.is_some()
     }
 
-    /// The ways in which this pod is reached.
+    /// Whether this pod accepts plaintext, TLS or both.
     pub(crate) fn transport(&self) -> Transport {
         match (self.are_used(), self.optional) {
             (false, _) => Transport::Plain,
@@ -81,13 +81,13 @@ impl Certificates {
         }
     }
 
-    /// The scheme in which this pod's processes ask an etcd.
+    /// The URL scheme for requests to etcd.
     pub(crate) fn scheme(&self) -> &'static str {
         if self.are_used() { "https" } else { "http" }
     }
 
-    /// True if `host` (with its port) may be asked in plain text alone: it accepts connections, and does not speak TLS. A pod
-    /// that insists on TLS asks nobody without.
+    /// Whether to fall back to plaintext for `host`, which includes the port: it accepts connections, but the TLS
+    /// handshake fails. Always false unless TLS is optional in this pod.
     pub(crate) async fn speaks_only_plain_text(&self, host: &str) -> bool {
         if self.transport() != Transport::Both {
             return false;
@@ -98,7 +98,7 @@ impl Certificates {
         }
     }
 
-    /// The file with the password of etcd's user root. Only a cluster that asks for authentication has one.
+    /// The file with the password of etcd's root user. It exists only if authentication is requested.
     pub(crate) fn root_password(&self) -> PathBuf {
         self.dir.join(ROOT_PASSWORD)
     }
@@ -117,7 +117,8 @@ impl Certificates {
         self.dir.join(certificate.folder())
     }
 
-    /// True if the kubelet has yet to bring the authorities that etcd is to trust: it reads them only when it starts.
+    /// True if the kubelet has not yet mounted the CA bundle that etcd must trust. etcd reads the bundle only at
+    /// startup.
     pub(crate) fn are_outdated(&self) -> bool {
         let brought = || {
             self.read(Certificate::Server, "ca.crt")
@@ -129,8 +130,8 @@ impl Certificates {
             .is_some_and(|trust| brought().as_ref() != Some(trust))
     }
 
-    /// The life of each certificate in the pod by the name of its folder, and as `authority` that of the last authority to
-    /// end. What cannot be read is left out.
+    /// The validity of each mounted certificate, by directory name. The entry `authority` is the CA that expires last.
+    /// Unreadable certificates are skipped.
     pub(crate) fn lives(&self) -> Vec<(&'static str, Validity)> {
         if !self.are_used() {
             return Vec::new();
@@ -149,7 +150,7 @@ impl Certificates {
             let chain = CertificateDer::pem_slice_iter(&text).flatten();
             chain.filter_map(life).collect::<Vec<_>>()
         };
-        // The first one is the certificate, the others are those that signed it.
+        // The leaf certificate comes first in the chain, followed by its issuers.
         let own = Certificate::MOUNTED
             .into_iter()
             .filter_map(|which| Some((which.folder(), *lives(which, "tls.crt").first()?)));
@@ -162,7 +163,8 @@ impl Certificates {
         std::fs::read(&path).map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", path.display())))
     }
 
-    /// The settings for etcd's client; none without TLS. A server `elsewhere` has a certificate for its own host.
+    /// The TLS options for the etcd client; `None` without TLS. For an external member, pass its host name, which is
+    /// verified instead of the cluster's server name.
     ///
     /// # Errors
     /// A file cannot be read.
@@ -181,10 +183,10 @@ impl Certificates {
         Ok(Some(options))
     }
 
-    /// Makes a connection of another pod's, or of this one's, an encrypted one, if the cluster uses TLS.
+    /// Performs the client's TLS handshake, if the cluster uses TLS.
     ///
     /// # Errors
-    /// A certificate cannot be read, or the other side is not of the cluster.
+    /// A certificate cannot be read, or the server's certificate does not belong to this cluster.
     pub(crate) async fn connect(&self, stream: TcpStream) -> anyhow::Result<Box<dyn Connection>> {
         let Some(name) = &self.name else {
             return Ok(Box::new(stream));
@@ -195,10 +197,11 @@ impl Certificates {
         Ok(Box::new(connector.connect(name, stream).await?))
     }
 
-    /// Accepts a connection from a holder of one of the cluster's certificates, or from anybody if the cluster has none.
+    /// Performs the server's TLS handshake, which requires a client certificate of this cluster. Without TLS, accepts
+    /// any client.
     ///
     /// # Errors
-    /// A certificate cannot be read, or the other side has none.
+    /// A certificate cannot be read, or the client has no valid certificate.
     pub(crate) async fn accept(&self, stream: TcpStream) -> anyhow::Result<Box<dyn Connection>> {
         if !self.are_used() {
             return Ok(Box::new(stream));
@@ -250,7 +253,7 @@ mod tests {
         (dir, certificates)
     }
 
-    /// True if one pod's agent can ask another's.
+    /// Whether one pod's agent can exchange data with another's.
     async fn can_talk(from: &Certificates, to: &Certificates) -> bool {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -263,7 +266,7 @@ mod tests {
         };
         let ask = async {
             let mut stream = from.connect(TcpStream::connect(address).await?).await?;
-            // Without it, two that do not speak the same would wait for each other.
+            // Write first, or a plaintext client and a TLS server would wait for each other.
             stream.write_u8(b'?').await?;
             let mut text = String::new();
             stream.read_to_string(&mut text).await?;
@@ -281,7 +284,7 @@ mod tests {
         let (_b, stranger) = folder(&other, &own);
         let (_c, elsewhere) = folder(&other, &other);
         assert!(can_talk(&here, &here).await);
-        // One that would be let in, or that lets others in, is refused by the other side.
+        // One-sided trust is not enough, in either direction.
         assert!(!can_talk(&stranger, &here).await);
         assert!(!can_talk(&here, &stranger).await);
         assert!(!can_talk(&here, &elsewhere).await);
@@ -301,7 +304,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn plain_text_is_spoken_only_while_a_cluster_is_switched_and_only_with_those_that_know_nothing_else() {
+    async fn plaintext_is_used_only_if_tls_is_optional_and_the_server_lacks_it() {
         _ = crate::use_ring();
         let own = authority();
         let (_dir, strict) = folder(&own, &own);
@@ -323,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn etcd_waits_for_the_authorities_that_it_is_to_trust() {
+    fn etcd_waits_for_the_expected_ca_bundle() {
         let own = authority();
         let (dir, here) = folder(&own, &own);
         let trusting = |digest: &str| Certificates {

@@ -67,7 +67,7 @@ impl Config {
         Names::new(&self.cluster).with_peer_service(self.peer_service.as_deref())
     }
 
-    /// Every address of this pod, the first one first.
+    /// All IP addresses of this pod, starting with the primary one.
     pub(crate) fn addresses(&self) -> Vec<IpAddr> {
         let others = self
             .pod_ips
@@ -88,7 +88,7 @@ impl Config {
         }
     }
 
-    /// The host and port at which the agent looks for the API server.
+    /// The host and port of the API server.
     pub(crate) fn api_address(&self) -> String {
         if let Some(authority) = self.api_server.as_ref().and_then(hyper::Uri::authority) {
             return authority.to_string();
@@ -101,7 +101,7 @@ impl Config {
         }
     }
 
-    /// The place of the cluster, as a volume notes it.
+    /// The cluster's namespace and name, as recorded in a volume's identity.
     pub(crate) fn home(&self) -> Home {
         Home {
             namespace: self.namespace.clone(),
@@ -129,7 +129,7 @@ impl Config {
             .ok_or_else(|| anyhow::anyhow!("POD_NAME {} is not a pod of MUSTER_CLUSTER {}", self.pod, self.cluster))
     }
 
-    /// The further etcd flags.
+    /// The additional etcd flags.
     ///
     /// # Errors
     /// The setting is not a JSON array of strings.
@@ -158,7 +158,7 @@ mod tests {
     use crate::kubernetes::mock_api::config;
 
     #[tokio::test]
-    async fn a_pod_with_an_address_of_ipv6_is_reached_by_both_families() {
+    async fn a_pod_with_an_ipv6_address_listens_on_both_families() {
         let dual = Config {
             pod_ips: "127.0.0.1,::1".into(),
             ..config()
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_may_have_addresses_of_two_families_or_only_the_first_is_known() {
+    fn addresses_start_with_the_primary_ip() {
         let (v4, v6): (IpAddr, IpAddr) = ("10.0.0.5".parse().unwrap(), "fd00::5".parse().unwrap());
         let known = |pod_ips: &str| {
             let config = Config {

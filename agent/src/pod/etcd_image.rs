@@ -1,4 +1,4 @@
-//! The programs of etcd's image, as the launcher and the hook find them.
+//! Locates the programs of the etcd image for the launcher and the hook.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use muster_api::protocol::image;
 use muster_api::protocol::names::{CLIENT_PORT, Certificate, TLS_DIR};
 
-/// The program `name`, beside `etcd` or in `PATH`.
+/// Finds the program `name` in the directory of `etcd` or in `PATH`.
 pub(crate) fn find(etcd: &Path, name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let is_executable = |file: &PathBuf| file.metadata().is_ok_and(|it| it.is_file() && it.mode() & 0o111 != 0);
     image::candidates(name, etcd.parent(), &path).find(is_executable)
 }
 
-/// The same, or the path at which it is missing.
+/// Like [`find`], but falls back to the path next to `etcd`.
 pub(crate) fn path(etcd: &Path, name: &str) -> PathBuf {
     find(etcd, name).unwrap_or_else(|| etcd.with_file_name(name))
 }

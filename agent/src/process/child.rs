@@ -1,8 +1,8 @@
-//! A child process and its end, for a parent that may be process 1 of its container.
+//! Signals and reaps child processes, for a parent that may be PID 1 of its container.
 
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 
-/// The end of a child.
+/// How a child exited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ended {
     Code(i32),
@@ -31,15 +31,15 @@ impl Ended {
     }
 }
 
-/// Collects what has ended, without waiting; returns how `child` ended, if it did.
+/// Reaps exited children without blocking. Returns the status of `child` if it has exited.
 ///
-/// Process 1 inherits the orphans of its container and must collect them too. Any other
-/// process must not: its children may belong to another part of it.
+/// PID 1 inherits the container's orphans and must reap them too. Any other process reaps only `child`, because other
+/// code may be waiting for the other children.
 pub(crate) fn reap(child: Option<Pid>) -> Option<Ended> {
     collect(child, std::process::id() == 1)
 }
 
-/// The same without the orphans, for while another thread waits for a child.
+/// Reaps only `child`. Use this while another thread waits for a different child.
 pub(crate) fn reap_only(child: Option<Pid>) -> Option<Ended> {
     collect(child, false)
 }
@@ -52,19 +52,19 @@ fn collect(child: Option<Pid>, everyone: bool) -> Option<Ended> {
                 return match (status.exit_status(), status.terminating_signal()) {
                     (Some(code), _) => Some(Ended::Code(code)),
                     (_, Some(signal)) => Some(Ended::Signal(signal)),
-                    // Stopped or continued: it lives. Not asked for, so it does not come.
+                    // Stopped or continued. `waitpid` does not report these states with the options above.
                     _ => continue,
                 };
             }
             Ok(Some(_)) | Err(rustix::io::Errno::INTR) => {}
             Ok(None) => return None,
-            // It is not there any more, and its end is not known.
+            // The child is gone, and its exit status is unknown.
             Err(_) => return child.map(|_| Ended::Code(1)),
         }
     }
 }
 
-/// Sends a signal; a child that has ended, or an unknown signal, is no matter.
+/// Sends a signal. Does nothing if the child has exited or the signal is unknown.
 pub(crate) fn kill(child: Pid, signal: i32) {
     if let Some(signal) = Signal::from_named_raw(signal) {
         _ = kill_process(child, signal);

@@ -1,4 +1,4 @@
-//! Log lines, to standard error: one form for all programs in a pod.
+//! Logging to stderr, in one format for all programs in a pod.
 
 use std::io;
 use std::process::ExitCode;
@@ -11,7 +11,7 @@ use tracing_subscriber::{fmt, registry};
 
 use crate::wording;
 
-/// The form of log lines.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum LogFormat {
     /// Human-readable text.
@@ -20,8 +20,8 @@ pub(crate) enum LogFormat {
     Json,
 }
 
-/// Sends log lines of this form from now on. `filter` has a level, or levels of modules: `info,muster_agent=debug`. An empty one,
-/// or one that cannot be read, counts as `info`.
+/// Installs the global subscriber. `filter` is a level or a list of directives, such as `info,muster_agent=debug`. An
+/// empty or invalid filter means `info`.
 pub(crate) fn install(filter: &str, format: LogFormat) {
     let lines = fmt::layer()
         .with_ansi(false)
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_filter_has_levels_of_modules_and_one_that_says_nothing_is_info() {
+    fn a_filter_sets_levels_per_module_and_defaults_to_info() {
         let debug =
             |filter| ["muster_agent::launcher", "kube"].map(|at| levels(filter).would_enable(at, &Level::DEBUG));
         assert_eq!(debug("info,muster_agent=debug"), [true, false]);

@@ -1,4 +1,4 @@
-//! What each of the programs needs as a process: a runtime, a log, and the handling of children.
+//! Process setup that all programs share: the async runtime, logging and child processes.
 
 pub(crate) mod child;
 pub(crate) mod logs;

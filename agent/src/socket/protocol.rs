@@ -1,26 +1,25 @@
-//! Messages on the socket: one JSON object a line, either way.
+//! The socket protocol: one JSON object per line, in both directions.
 //!
 //! ```text
 //!   launcher                              agent
-//!      │ Hello {idle} ──────────────────────▶│   at every connection
+//!      │ Hello {idle} ──────────────────────▶│   on every connection
 //!      │ AskPlan ───────────────────────────▶│
 //!      │◀────────────────────── Start {plan} │   when it has decided
 //!      │ Started ───────────────────────────▶│
-//!      │ Exited ────────────────────────────▶│   then AskPlan again, or the end
+//!      │ Exited ────────────────────────────▶│   then AskPlan again, or the launcher exits
 //!      │◀───────────────────────────── Noted │
-//!      │◀─────────────────────────── Prepare │   beside a running etcd
+//!      │◀─────────────────────────── Prepare │   while etcd is running
 //!      │ Prepared ──────────────────────────▶│
 //!
-//!   hook (a connection of its own)
+//!   hook (on a separate connection)
 //!      │ Leave ─────────────────────────────▶│
 //!      │◀─────────────────── LeaveProgress … │
 //!      │◀───────────────────────── LeaveDone │
 //! ```
 //!
-//! Both ends are of one image: the agent's container puts the launcher into the pod's shared directory before etcd's
-//! container starts. So the messages need not be read by another release. Only an image that somebody changes in a
-//! running pod makes a difference: then a message of an unknown type is skipped, and an unknown key ignored, until
-//! the pod is replaced.
+//! Both sides come from the same image, because the agent container copies the launcher to the pod's shared directory
+//! before the etcd container starts. So messages need not be compatible across releases. The versions differ only if
+//! the image of a running pod is changed. Unknown message types and keys are then ignored until the pod is replaced.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -34,13 +33,13 @@ use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 /// Path of the agent's socket.
 pub(crate) const SOCKET: &str = "/run/muster/agent.sock";
 
-/// Interval at which a waiting hook hears of the agent.
+/// The interval between the agent's heartbeats to a waiting hook.
 pub(crate) const LEAVE_SIGN_OF_LIFE: Duration = Duration::from_secs(5);
 
-/// Bytes of a line at most. The longest ones are a few kilobytes: etcd's last lines, and its flags.
+/// The maximum line length in bytes. The longest messages, with etcd's stderr or flags, have a few kB.
 const LONGEST_LINE: usize = 1 << 20;
 
-/// One run of the launcher's process, by a random number.
+/// A random ID for one launcher process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct LaunchId(pub(crate) HexId);
@@ -49,48 +48,47 @@ pub(crate) struct LaunchId(pub(crate) HexId);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Lock {
-    /// It does: nothing else runs on this volume.
+    /// The launcher holds the lock, so nothing else runs on this volume.
     Held,
-    /// Another process does: the pod before this one, still running.
+    /// Another process holds the lock: the previous pod is still running.
     Taken,
     /// The lock file cannot be opened or locked.
     Failed {
-        /// The operating system's words.
+        /// The error message.
         why: String,
     },
 }
 
-/// The launcher's work when it connects.
+/// What the launcher is doing when it connects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Activity {
-    /// It runs nothing.
     Idle,
-    /// It runs etcd.
     Running {
         /// etcd's process ID, in the launcher's container.
         pid: u32,
-        /// The plan it was started with.
+        /// The plan that etcd was started with.
         plan: u64,
     },
 }
 
-/// The end of a run of etcd.
+/// How etcd exited.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Exit {
-    /// The plan it was started with.
+    /// The plan that etcd was started with.
     pub(crate) plan: u64,
-    /// Its exit code; none if a signal ended it or it could not be started.
+    /// The exit code. `None` if etcd was killed by a signal or could not be started.
     pub(crate) code: Option<i32>,
-    /// The signal that ended it.
+    /// The signal that killed etcd.
     pub(crate) signal: Option<i32>,
-    /// The first line it wrote to stderr.
+    /// The first line of stderr.
     #[serde(default)]
     pub(crate) first_line: Option<String>,
-    /// The last lines it wrote to stderr, oldest first.
+    /// The last lines of stderr, oldest first.
     pub(crate) stderr: Vec<String>,
-    /// A write-ahead log is there: the launcher ends too, and a new one will say hello.
+    /// True if a WAL with a commit may exist. Unless the member is leaving, the launcher then exits too, and a new one
+    /// connects.
     pub(crate) had_wal: bool,
 }
 
@@ -98,69 +96,68 @@ pub(crate) struct Exit {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", tag = "type")]
 pub(crate) enum ToAgent {
-    /// A launcher is there: the first line of its connection.
+    /// The launcher's first message on each connection.
     Hello {
-        /// The run of the launcher.
         launch_id: LaunchId,
         lock: Lock,
         state: Activity,
-        /// True if etcd's container says that it is not ready, as it was told.
+        /// True if the launcher fails the readiness probe at an agent's request.
         #[serde(default)]
         draining: bool,
-        /// True if etcd was ended in order to leave, and has not been started since.
+        /// True if etcd was stopped to leave the cluster, and has not restarted since.
         #[serde(default)]
         ended: bool,
         /// The programs that etcd's image lacks. A launcher that does not report them is taken to have all.
         #[serde(default)]
         missing: Vec<String>,
-        /// The bytes of memory that etcd's container can have.
+        /// The memory available to the etcd container, in bytes.
         #[serde(default)]
         memory: Option<u64>,
-        /// Its last preparation. A launcher that does not report this cannot prepare.
+        /// The state of the last preparation. A launcher that omits this does not support preparations.
         #[serde(default)]
         preparer: Option<Preparer>,
     },
-    /// A preparation is over.
+    /// A preparation has finished.
     Prepared { preparer: Preparer },
-    /// The launcher has nothing to run.
+    /// The launcher is idle and requests a plan.
     AskPlan {
-        /// The lock; unless it is held, a plan is of no use yet.
+        /// The launcher can start a plan only if it holds the lock.
         lock: Lock,
     },
     /// etcd was started.
     Started {
         /// The process ID of etcd.
         pid: u32,
-        /// The plan it was started with.
+        /// The plan that etcd was started with.
         plan: u64,
     },
-    /// etcd ended, or could not be started.
+    /// etcd exited, or could not be started.
     Exited(Exit),
-    /// The hook asks to leave: the only line of its connection.
+    /// The hook's leave request, which is the only message that it sends.
     Leave {},
 }
 
-/// A start of etcd.
+/// An order to start etcd.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct StartOrder {
-    /// The number of this start; the agent's to choose.
+    /// Identifies this start. The agent chooses the number.
     pub(crate) plan: u64,
     pub(crate) args: Vec<String>,
-    /// etcd's data directory, which the launcher looks at for a write-ahead log.
+    /// etcd's data directory, which the launcher checks for a WAL.
     pub(crate) data_dir: PathBuf,
-    /// The time in which etcd must have begun that log: else it is ended, and a plan is asked for.
+    /// If etcd creates no WAL within this time, the launcher stops it and requests another plan.
     pub(crate) log_within: Option<Duration>,
-    /// Places for learners that etcd is to have.
+    /// The number of learner slots (`--max-learners`).
     pub(crate) learner_places: u32,
-    /// The data directory is made from a snapshot before.
+    /// If set, the data directory is first restored from a snapshot.
     #[serde(default)]
     pub(crate) restore: Option<RestoreOrder>,
 }
 
 #[cfg(test)]
 impl StartOrder {
-    /// A start without anything special.
+    /// An order with default options.
     pub(crate) fn plain(plan: u64, args: Vec<String>, data_dir: PathBuf) -> Self {
         Self {
             plan,
@@ -173,17 +170,17 @@ impl StartOrder {
     }
 }
 
-/// The making of a data directory from a snapshot, by `etcdutl`. Until it is whole it has another name, so that one that
-/// was cut short is no data.
+/// An order to restore a snapshot with `etcdutl`. The directory has a temporary name until it is complete, so that an
+/// interrupted restore is never mistaken for data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct RestoreOrder {
     pub(crate) args: Vec<String>,
-    /// The directory that `args` have it write; what is there goes first.
+    /// The output directory that `args` specify. The launcher deletes it first.
     pub(crate) made: PathBuf,
 }
 
-/// The making of a data directory for later, beside an etcd that serves. Deleting the snapshot cancels it.
+/// An order to restore a snapshot for later use, while etcd is serving. Deleting the snapshot cancels it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct PrepareOrder {
@@ -209,39 +206,39 @@ pub(crate) enum Preparer {
     },
 }
 
-/// Messages of the agent.
+/// Messages from the agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", tag = "type")]
 pub(crate) enum FromAgent {
-    /// The order to run etcd.
+    /// Start etcd.
     Start(StartOrder),
-    /// The order to make a data directory while etcd runs.
+    /// Restore a data directory while etcd is running.
     Prepare(PrepareOrder),
-    /// The order to end etcd, and then the launcher.
+    /// Stop etcd, and then exit.
     Stop,
-    /// The order to end etcd, whose member leaves, and to ask for a plan then.
+    /// Stop etcd because its member is leaving, and then request a plan.
     End,
-    /// The order to say that the pod is not ready, or no longer to say it.
+    /// Start or stop failing the readiness probe.
     Drain { drain: bool },
-    /// etcd's member is about to be removed, which ends etcd with 0: that is not the container's end.
+    /// The member is about to be removed, which makes etcd exit with 0. The container must keep running.
     Leaving,
-    /// The exit of this plan was taken note of.
+    /// Acknowledges the exit of this plan.
     Noted { plan: u64 },
-    /// Still on it; sent again and again, so that silence means the agent hangs.
+    /// The hook must keep waiting. Repeated as a heartbeat, so that the hook can detect a hung agent.
     LeaveProgress {
-        /// The sentence that says what is waited for.
+        /// What the agent is waiting for.
         why: String,
     },
-    /// Nothing is left to do for the hook.
+    /// The hook can exit.
     LeaveDone {
         /// True if the member left the cluster.
         left: bool,
-        /// The sentence that says so.
+        /// The agent's explanation.
         why: String,
     },
 }
 
-/// Reads lines; cancelling `next` loses nothing.
+/// Reads one message per line. `next` is cancel-safe.
 #[derive(Debug)]
 pub(crate) struct Lines {
     from: BufReader<OwnedReadHalf>,
@@ -256,9 +253,9 @@ impl Lines {
         }
     }
 
-    /// The next message; `None` when the other side is gone, or does not come to the end of a line.
+    /// The next message. `None` if the connection is closed or a line is too long.
     ///
-    /// A message of an unknown type is skipped.
+    /// Invalid lines and messages of unknown types are skipped.
     pub(crate) async fn next<M: DeserializeOwned>(&mut self) -> Option<M> {
         loop {
             let room = LONGEST_LINE.saturating_sub(self.line.len());
@@ -293,7 +290,7 @@ mod tests {
 
     use super::*;
 
-    /// The messages that are heard when `said` comes after `noise`.
+    /// The messages that are received when `said` is sent after `noise`.
     fn heard<M: Serialize + DeserializeOwned>(noise: &[u8], said: &M) -> Vec<M> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -314,7 +311,7 @@ mod tests {
         })
     }
 
-    /// Whatever was said before, a message is heard; and each that is heard is understood again when it is passed on.
+    /// Checks that a message is received after any noise, and that every received message survives a round trip.
     fn is_heard<M: Serialize + DeserializeOwned + PartialEq + Debug>(
         noise: &[u8],
         said: &M,
@@ -329,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_is_heard_whatever_was_said_before() {
+    fn a_message_is_received_after_any_noise() {
         muster_test_corpus::feed("socket", |noise| {
             is_heard(noise, &ToAgent::Leave {})?;
             is_heard(noise, &FromAgent::Stop)

@@ -1,4 +1,4 @@
-//! The agent's end of the socket: the state of the launcher, and the hooks that ask to leave.
+//! The server side of the socket. It tracks the launcher's state and receives leave requests from hooks.
 
 use std::fs;
 use std::io;
@@ -17,39 +17,38 @@ use super::protocol::{
     ToAgent,
 };
 
-/// The launcher's state by its last message, which stays while no launcher is connected.
+/// The launcher's last reported state. It is kept while the launcher is disconnected.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct LauncherState {
-    /// A launcher is connected now.
     pub(crate) connected: bool,
-    /// The run of the launcher; a new number is a new start of etcd's container.
+    /// Changes when the etcd container restarts.
     pub(crate) launch_id: Option<LaunchId>,
     /// The lock on the volume, as the launcher sees it.
     pub(crate) lock: Option<Lock>,
     pub(crate) phase: LauncherPhase,
-    /// True if etcd's container says that it is not ready, as it was told.
+    /// True if the launcher fails the readiness probe at an agent's request.
     pub(crate) draining: bool,
-    /// True if an earlier agent ended etcd in order to leave, and it has not been started since.
+    /// True if an earlier agent stopped etcd to leave the cluster, and etcd has not restarted since.
     pub(crate) ended: bool,
     /// The programs that etcd's image lacks.
     pub(crate) missing: Vec<String>,
-    /// The bytes of memory that etcd's container can have.
+    /// The memory available to the etcd container, in bytes.
     pub(crate) memory: Option<u64>,
-    /// Its last preparation; none if it cannot prepare.
+    /// The state of the last preparation. `None` if the launcher does not support preparations.
     pub(crate) preparer: Option<Preparer>,
-    /// The end of the last run of etcd that this agent heard of.
+    /// The last etcd exit that was reported to this agent.
     pub(crate) last_exit: Option<Exit>,
-    /// Runs of etcd that ended, as far as this agent heard.
+    /// The number of etcd exits that were reported to this agent.
     pub(crate) exits: u64,
 }
 
-/// The launcher's work, as far as the agent knows.
+/// What the launcher is doing, as far as the agent knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum LauncherPhase {
-    /// No launcher has said hello to this agent: etcd may be running.
+    /// No launcher has connected to this agent yet. etcd may be running.
     #[default]
     Unknown,
-    /// etcd does not run, and no plan is wanted: the lock is not held, or the launcher pauses or ends.
+    /// etcd is not running and no plan is requested: the launcher lacks the lock, is backing off, or is exiting.
     Idle,
     /// The launcher holds the lock and waits for [`LauncherHandle::send_start`].
     AwaitingPlan,
@@ -57,24 +56,22 @@ pub(crate) enum LauncherPhase {
     Starting { plan: u64 },
     /// The launcher runs etcd.
     Running {
-        /// Its process ID, in the launcher's container.
+        /// etcd's process ID, in the launcher's container.
         pid: u32,
-        /// The plan it was started with.
+        /// The plan that etcd was started with.
         plan: u64,
     },
 }
 
-/// Error: no launcher is connected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the launcher is not connected")]
 pub(crate) struct NotConnected;
 
-/// The listening socket; dropping it ends all connections.
+/// The listening socket. Dropping it closes all connections.
 #[derive(Debug)]
 pub(crate) struct AgentSocket {
-    /// The launcher, as seen and commanded from here.
     pub(crate) launcher: LauncherHandle,
-    /// Hooks that ask to leave.
+    /// Leave requests from preStop hooks.
     pub(crate) leaves: mpsc::UnboundedReceiver<LeaveRequest>,
     accepting: AbortHandle,
 }
@@ -85,7 +82,7 @@ impl Drop for AgentSocket {
     }
 }
 
-/// A handle on the launcher.
+/// Reads the launcher's state and sends it orders.
 #[derive(Debug, Clone)]
 pub(crate) struct LauncherHandle {
     shared: Arc<Shared>,
@@ -94,11 +91,11 @@ pub(crate) struct LauncherHandle {
 #[derive(Debug)]
 struct Shared {
     state: watch::Sender<LauncherState>,
-    /// The channel to the launcher that said hello last.
+    /// The channel to the launcher that connected last.
     link: Mutex<Option<mpsc::UnboundedSender<FromAgent>>>,
 }
 
-/// Listens on `path`, where a dead agent's socket may lie. Needs a running tokio runtime.
+/// Listens on `path`, and replaces a stale socket there. Needs a running tokio runtime.
 pub(crate) fn listen(path: &Path) -> io::Result<AgentSocket> {
     remove_stale(path)?;
     let listener = UnixListener::bind(path)?;
@@ -117,12 +114,11 @@ pub(crate) fn listen(path: &Path) -> io::Result<AgentSocket> {
 }
 
 impl LauncherHandle {
-    /// The launcher's state now.
     pub(crate) fn state(&self) -> LauncherState {
         self.shared.state.borrow().clone()
     }
 
-    /// The launcher's state, whenever it changes.
+    /// Subscribes to changes of the launcher's state.
     pub(crate) fn watch(&self) -> watch::Receiver<LauncherState> {
         self.shared.state.subscribe()
     }
@@ -146,24 +142,24 @@ impl LauncherHandle {
         Ok(())
     }
 
-    /// Orders the end of etcd; the launcher asks for a plan then.
+    /// Stops etcd. The launcher then requests a plan.
     pub(crate) fn send_end(&self) -> Result<(), NotConnected> {
         self.shared.send(FromAgent::End)
     }
 
-    /// Has etcd's container say that it is not ready, or no longer say it.
+    /// Starts or stops failing the readiness probe of the etcd container.
     pub(crate) fn send_drain(&self, drain: bool) -> Result<(), NotConnected> {
         self.shared.send(FromAgent::Drain { drain })?;
         self.shared.state.send_modify(|state| state.draining = drain);
         Ok(())
     }
 
-    /// Says that etcd is about to end because its member is removed.
+    /// Notifies the launcher that etcd is about to exit because its member is being removed.
     pub(crate) fn send_leaving(&self) -> Result<(), NotConnected> {
         self.shared.send(FromAgent::Leaving)
     }
 
-    /// Orders the end of etcd, and of the launcher after it.
+    /// Stops etcd, and then the launcher.
     #[cfg(test)]
     pub(crate) fn send_stop(&self) -> Result<(), NotConnected> {
         self.shared.send(FromAgent::Stop)
@@ -182,7 +178,7 @@ impl Shared {
             .ok_or(NotConnected)
     }
 
-    /// True if `link` belongs to the launcher that said hello last.
+    /// True if `link` belongs to the launcher that connected last.
     fn is_current(&self, link: &mpsc::UnboundedSender<FromAgent>) -> bool {
         self.link().as_ref().is_some_and(|current| current.same_channel(link))
     }
@@ -191,7 +187,7 @@ impl Shared {
 fn remove_stale(path: &Path) -> io::Result<()> {
     match fs::symlink_metadata(path) {
         Ok(found) if found.file_type().is_socket() => fs::remove_file(path),
-        // Something else: binding says that the address is in use.
+        // Keep anything that is not a socket. `bind` then reports that the address is in use.
         Ok(_) => Ok(()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error),
@@ -234,12 +230,12 @@ async fn serve_launcher(hello: ToAgent, mut lines: Lines, mut to: OwnedWriteHalf
         tokio::select! {
             message = lines.next() => {
                 let Some(message) = message else { break };
-                // A new launcher has said hello meanwhile: this one does not count.
+                // A newer connection has replaced this one.
                 if !shared.is_current(&link) {
                     return;
                 }
                 if let ToAgent::Exited(exit) = &message {
-                    // To ourselves, so that it goes out in turn.
+                    // Use the channel, so that messages stay in order.
                     _ = link.send(FromAgent::Noted { plan: exit.plan });
                 }
                 shared.state.send_modify(|state| apply_message(state, message));
@@ -257,7 +253,7 @@ async fn serve_launcher(hello: ToAgent, mut lines: Lines, mut to: OwnedWriteHalf
     }
 }
 
-/// Applies a message of the launcher to its state.
+/// Updates the launcher's state from one of its messages.
 fn apply_message(state: &mut LauncherState, message: ToAgent) {
     match message {
         ToAgent::Hello {
@@ -305,29 +301,29 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
     }
 }
 
-/// A hook that asks to leave. Dropped without [`LeaveRequest::done`], the hook asks again.
+/// A hook's leave request. If it is dropped without [`LeaveRequest::done`], the hook retries.
 #[derive(Debug)]
 pub(crate) struct LeaveRequest {
     replies: mpsc::UnboundedSender<FromAgent>,
 }
 
 impl LeaveRequest {
-    /// Sends the hook the sentence that says what it waits for.
+    /// Reports to the hook what the agent is waiting for.
     pub(crate) fn progress(&self, why: impl Into<String>) {
         _ = self.replies.send(FromAgent::LeaveProgress { why: why.into() });
     }
 
-    /// Lets the hook end: nothing more is to be done while etcd lives.
+    /// Releases the hook, once no remaining step needs a running etcd.
     pub(crate) fn done(self, left: bool, why: impl Into<String>) {
         _ = self.replies.send(FromAgent::LeaveDone { left, why: why.into() });
     }
 
-    /// True if the hook is gone.
+    /// True if the hook has disconnected.
     pub(crate) fn is_gone(&self) -> bool {
         self.replies.is_closed()
     }
 
-    /// Returns when the hook is gone.
+    /// Waits until the hook disconnects.
     #[cfg(test)]
     pub(crate) async fn gone(&self) {
         self.replies.closed().await;
@@ -352,7 +348,7 @@ async fn serve_leave(mut lines: Lines, mut to: OwnedWriteHalf, leave: &mpsc::Unb
                 None => return,
             },
             () = tokio::time::sleep(LEAVE_SIGN_OF_LIFE) => {}
-            // A hook says nothing more: this is its end.
+            // The hook has disconnected.
             None = lines.next::<ToAgent>() => return,
         }
     }

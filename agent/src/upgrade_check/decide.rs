@@ -62,7 +62,7 @@ pub(super) struct FoundSet {
     pub(super) replicas: u32,
     /// Whether an EtcdCluster owns it.
     pub(super) is_operated: bool,
-    /// Whether somebody else has changed the pods' spec. Helm would revert that, although the digest stays.
+    /// Whether another field manager has changed the pod spec. Helm would revert that, even if the digest is the same.
     pub(super) is_edited: bool,
     pub(super) uid: String,
     /// The digests that the last release wrote.
@@ -78,9 +78,9 @@ pub(super) struct FoundSet {
 pub(super) struct FoundPod {
     pub(super) facts: PodFacts,
     pub(super) revision: Option<String>,
-    /// Whether etcd's container is not running, or has exited lately.
+    /// Whether the etcd container is not running, or has exited recently.
     pub(super) fails: bool,
-    /// Whether its agent is said to run but does not respond, as on a lost node.
+    /// Whether the agent container is reported as running but does not respond, as on a lost node.
     pub(super) is_unreachable: bool,
     /// The etcd version in its image's tag.
     pub(super) version: Option<Version>,
@@ -155,7 +155,7 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
         // Kubernetes continues with the next pod only when this one is ready.
         replicas - 1..replicas
     } else if is_stuck && change.replicas == replicas {
-        // There is no quorum left to lose, and the release may be the cure.
+        // There is no quorum left to lose, and the release may fix the outage.
         found.keeps_minor_version(change)?;
         0..replicas
     } else {
@@ -176,7 +176,8 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
     found.permits(names, change, replaced.map(Act::EndPod).chain([resize]))
 }
 
-/// The pods that must end for a change that [`decide`] has allowed; `None` if Kubernetes can roll it out, or if that would cost data.
+/// The pods to delete for a change that [`decide`] has allowed. `None` if Kubernetes can roll it out, or if deleting
+/// them would lose data.
 pub(super) fn pods_to_restart(names: &Names, found: &Found, change: &Change) -> Option<Vec<Permit<Pod>>> {
     if change.ephemeral || !found.is_stuck(change) {
         return None;
@@ -195,7 +196,7 @@ impl Found {
         self.set.as_ref().and_then(|set| set.template.as_ref()) != Some(&change.template)
     }
 
-    /// The present replicas. Pods can outlive their StatefulSet.
+    /// The current replicas. Pods can outlive their StatefulSet.
     fn replicas(&self) -> u32 {
         let staying = self.pods.iter().filter(|(_, pod)| !pod.facts.terminating);
         let of_pods = || staying.map(|(seat, _)| seat + 1).max().unwrap_or(0);
@@ -211,7 +212,7 @@ impl Found {
         !self.is_formed() && self.record.as_ref().is_some_and(|it| it.predecessors.is_empty())
     }
 
-    /// Whether no member serves, and a rolling update would not reach the pods that are to blame.
+    /// Whether no member serves, and a rolling update would not reach the failing pods.
     fn is_stuck(&self, change: &Change) -> bool {
         let is_down = !self.pods.values().any(|pod| pod.facts.ready || pod.has_leader());
         let sound = self
@@ -395,7 +396,7 @@ impl Found {
         })
     }
 
-    /// Asks the gate about each act.
+    /// Checks that the gate permits each action.
     fn permits(&self, names: &Names, change: &Change, mut acts: impl Iterator<Item = Act>) -> Result<(), Refusal> {
         let copies = self.copies(names, change.ephemeral);
         let Some(hold) = acts.find_map(|act| copies.permit(act).err()) else {

@@ -1,7 +1,7 @@
-//! Clears the way for a release that may cure an outage.
+//! Deletes the StatefulSet and its pods, so that a release can fix an outage.
 //!
-//! Kubernetes would replace one pod and wait until it is ready, which without a quorum is never. Helm 4's `--wait` also fails
-//! as soon as it sees a crash loop. So the hook deletes the StatefulSet and its pods, and Helm creates them all again.
+//! Kubernetes would replace one pod and wait until it is ready, which never happens without a quorum. Helm 4's `--wait`
+//! also fails as soon as it sees a crash loop. After the deletion, the release recreates all pods.
 
 use std::time::{Duration, Instant};
 

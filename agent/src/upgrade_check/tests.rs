@@ -220,7 +220,7 @@ fn a_cluster_that_never_started_can_be_corrected() {
 }
 
 #[test]
-fn a_step_down_keeps_the_quorum() {
+fn a_scale_down_keeps_the_quorum() {
     healthy(3).to(0).expect_refusal("stops all members");
     healthy(5).to(3).rolling().expect_refusal("an upgrade of its own");
     let deleted = |found: &mut Found, _: &mut Change| found.pvcs.get_mut(&0).unwrap().terminating = true;
@@ -276,7 +276,7 @@ fn a_release_may_cure_an_outage_unless_that_costs_data() {
 }
 
 #[test]
-fn all_pods_end_only_if_none_serves_and_their_data_stays() {
+fn all_pods_are_deleted_only_if_none_serves_and_their_data_persists() {
     let case = |seats| healthy(3).crashing(seats).rolling();
     assert_eq!(case(&[0, 1]).ends(), "db-0 db-1 db-2");
     assert_eq!(

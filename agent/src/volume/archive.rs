@@ -1,17 +1,15 @@
-//! Data that must make way is renamed, with a line that says why; it is not deleted.
+//! Moves data to `archive/` with an explanation instead of deleting it, and prunes old archives.
 //!
-//! Four steps, each durable before the next. A crash leaves one of these states, and
-//! opening the volume goes on from there:
+//! Archiving has four steps, each durable before the next. After a crash, opening the volume completes the rest:
 //!
 //! ```text
-//! 1. identity.json says what is being archived, and where    from here on it will happen
+//! 1. identity.json records the pending archive (the commit point)
 //! 2. archive/{n}-{reason}/why.txt is written
 //! 3. data is renamed to archive/{n}-{reason}/data
-//! 4. identity.json is that of a new volume
+//! 4. identity.json is reset to that of a new volume
 //! ```
 //!
-//! So no crash leaves a volume that still claims the old member without its data, or
-//! one that presents the old data as new.
+//! So a crash never leaves a volume that names the old member without its data, or that presents the old data as new.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -28,47 +26,47 @@ pub(crate) const LEARNER: &str = "learner";
 /// The reason of the archive that the founder of a rollback makes. The newest one is never deleted.
 pub(crate) const ROLLED_BACK: &str = "rolled-back";
 
-/// The cause for which the data of a volume is set aside, and the name of the new volume.
+/// The parameters for archiving a volume's data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Archiving {
-    /// A few words; they become part of the directory's name.
+    /// A short label that becomes part of the directory name.
     pub(crate) reason: String,
-    /// The sentence for the person who finds the directory.
+    /// The explanation for `why.txt`.
     pub(crate) why: String,
-    /// The time, as it shall be shown.
+    /// The formatted time.
     pub(crate) at: String,
     /// The member whose data this is, where known.
     pub(crate) member_id: Option<u64>,
     /// The cluster whose data this is, where known.
     pub(crate) cluster_id: Option<u64>,
-    /// Random bytes: the name of the new volume.
+    /// Random bytes for the new volume's UUID.
     pub(crate) random: [u8; 16],
-    /// True if the new volume remembers that corrupt data was set aside: that is done once.
+    /// Whether the new volume records that corrupt data was archived, which is done only once.
     pub(crate) discarded_corrupt: bool,
 }
 
 /// The outcome of [`Volume::prune`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Pruned {
-    /// The archives that are gone, by name, oldest first.
+    /// The names of the deleted archives, oldest first.
     pub(crate) deleted: Vec<String>,
-    /// The archives that stay, by name, oldest first.
+    /// The names of the kept archives, oldest first.
     pub(crate) kept: Vec<String>,
 }
 
-/// The free room below which a disk is nearly full: below both. The twentieth part of a large disk is still plenty, and
-/// what makes room there may be the only copy of a member's data.
+/// A disk is nearly full if its free space is below both thresholds. 5% of a large disk is still plenty, and pruning
+/// may delete the only copy of a member's data.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct MinFree {
-    /// Per cent of the disk.
+    /// A percentage of the disk's size.
     pub(crate) percent: u8,
-    /// Bytes.
     pub(crate) bytes: u64,
 }
 
-/// Records what shall happen (step 1), and does it. A volume that `founds` keeps its name and its claim.
+/// Records the intent (step 1), and then archives the data. With `founds`, the volume keeps its name and bootstrap
+/// claim.
 pub(crate) fn begin(volume: &mut Volume, archiving: Archiving, founds: bool) -> Result<Option<PathBuf>> {
-    // One that an error cut short comes first; with no data left, it was this very one.
+    // Finish an interrupted attempt first. If no data is left, this call is a retry of that attempt.
     if let Some(finished) = finish(volume)?
         && !exists(&volume.data_dir())?
     {
@@ -91,7 +89,8 @@ pub(crate) fn begin(volume: &mut Volume, archiving: Archiving, founds: bool) -> 
     finish(volume)
 }
 
-/// The archiving of data of another cluster that is no whole copy. It came with archives of its own, which have numbers.
+/// The pending archive for an incomplete copy of another cluster's data. It gets number 0, because the adopted volume
+/// may already have numbered archives.
 pub(super) fn of_another(volume: &str) -> PendingArchive {
     PendingArchive {
         directory: Some(format!("0-foreign-{}", &volume[..8])),
@@ -102,7 +101,7 @@ pub(super) fn of_another(volume: &str) -> PendingArchive {
     }
 }
 
-/// Does what remains of an archiving that was recorded; nothing if there is none.
+/// Completes the pending archive, if there is one.
 pub(crate) fn finish(volume: &mut Volume) -> Result<Option<PathBuf>> {
     let Some(pending) = volume.identity.archiving.clone() else {
         return Ok(None);
@@ -143,8 +142,8 @@ fn move_data(volume: &Volume, target: &Path, line: &str) -> Result<()> {
     sync_dir(&volume.root)
 }
 
-/// Deletes all but the newest archive of a log that was never written to. None of them holds anything that
-/// was ever acknowledged, and a start that fails early again and again would fill the disk with them.
+/// Deletes all but the newest archive of a WAL without a commit. They contain no acknowledged writes, and repeated
+/// early start failures would fill the disk with them.
 pub(crate) fn prune_unborn(root: &Path) -> Result<()> {
     let mut all = list(root)?;
     all.retain(|archive| archive.name.ends_with("-unborn"));
@@ -180,10 +179,12 @@ pub(crate) fn prune(root: &Path, keep: usize, min_free: MinFree) -> Result<Prune
     Ok(pruned)
 }
 
-/// Deletes archives that a joiner's database has no room beside, one after the other, until there is: those that are no
-/// copy of a member's data first, then the older copies. The newest copy stays, which may be the last one, and so does the
-/// newest archive, unless it is what a learner had received: the members have all of that. The room that is needed is
-/// that of `database` bytes, or of the largest archive, and half as much again.
+/// Deletes archives until a joining member's database fits. The target is free space of 1.5 times `database` bytes or
+/// the largest archive, whichever is larger.
+///
+/// Incomplete data is deleted first, and then complete copies, oldest first. The newest complete copy is kept, because
+/// it may be the last one. So is the newest archive that is not a learner's: the other members have all that a learner
+/// received.
 pub(crate) fn make_room(root: &Path, database: u64, free: impl Fn(&Path) -> Result<u64>) -> Result<Vec<String>> {
     let all = list(root)?;
     let newest = |stays: fn(&Archived) -> bool| all.iter().rfind(|archive| stays(archive)).map(|found| found.number);
@@ -211,7 +212,7 @@ pub(crate) fn make_room(root: &Path, database: u64, free: impl Fn(&Path) -> Resu
     Ok(pruned.deleted)
 }
 
-/// Bytes of all files in a folder.
+/// The total size of the files under a directory.
 pub(super) fn bytes(folder: &Path) -> Result<u64> {
     let mut sum = 0;
     for entry in fs::read_dir(folder).map_err(VolumeError::io("list", folder))? {
@@ -227,7 +228,7 @@ pub(super) fn bytes(folder: &Path) -> Result<u64> {
     Ok(sum)
 }
 
-/// Bytes that are free on the disk of a volume.
+/// The free space on a volume, in bytes.
 pub(crate) fn free(root: &Path) -> Result<u64> {
     let disk = rustix::fs::statvfs(root).map_err(|e| VolumeError::io("measure", root)(e.into()))?;
     Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
@@ -247,7 +248,7 @@ fn nearly_full(root: &Path, min_free: MinFree) -> Result<bool> {
     Ok(free * 100 < all * u128::from(min_free.percent) && bytes < u128::from(min_free.bytes))
 }
 
-/// True if archives are there, and the disk is nearly full.
+/// True if the disk is nearly full and there are deletable archives.
 pub(crate) fn is_in_the_way(root: &Path, min_free: MinFree) -> Result<bool> {
     Ok(nearly_full(root, min_free)? && !deletable(root)?.is_empty())
 }
@@ -267,15 +268,15 @@ pub(super) fn before_rollback(root: &Path) -> Option<PathBuf> {
     Some(archives(root).join(newest.name))
 }
 
-/// Data that was set aside.
+/// A directory in `archive/`.
 pub(super) struct Archived {
     number: u64,
     pub(super) name: String,
 }
 
 impl Archived {
-    /// True for all that a member had: it was removed, etcd could not open it, or its cluster goes on as another. Other archives
-    /// are remains of a start.
+    /// True for a complete copy of a member's data: the member was removed, etcd could not open the data, or a new
+    /// cluster replaced the old one. Other archives are leftovers of a start.
     fn is_copy(&self) -> bool {
         let whole = ["-removed", "-corrupt", "-recovered", "-superseded"];
         whole.iter().any(|reason| self.name.ends_with(reason)) || self.is_rolled_back()
@@ -285,13 +286,13 @@ impl Archived {
         self.name.ends_with(ROLLED_BACK)
     }
 
-    /// True for the data of a member that never voted.
+    /// True for the data of a learner that was never promoted.
     fn is_of_learner(&self) -> bool {
         self.name.ends_with(&format!("-{LEARNER}"))
     }
 }
 
-/// The archives of a volume, oldest first; what is not named like one is not one.
+/// The archives of a volume, oldest first. Entries without a numeric prefix are ignored.
 pub(super) fn list(root: &Path) -> Result<Vec<Archived>> {
     let dir = archives(root);
     let entries = match fs::read_dir(&dir) {

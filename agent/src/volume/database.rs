@@ -1,14 +1,14 @@
-//! Facts about a database, read from the file itself: the oldest etcd that can read it, its size, and its revision.
+//! Reads the storage version, size and revision directly from a database file.
 //!
-//! etcd 3.5 does not know that there are later formats, and its `etcdutl` takes them without a word. Since 3.6 the bucket `meta`
-//! has the key `storageVersion` (etcd `server/storage/schema`).
+//! etcd 3.5 is unaware of later formats, and its `etcdutl` accepts them silently. Since 3.6, the bucket `meta` has the
+//! key `storageVersion` (etcd `server/storage/schema`).
 
 use std::path::Path;
 
 use muster_api::values::version::{MinorVersion, Version};
 use muster_bolt::Database;
 
-/// A database of a later etcd than the one that is to read it.
+/// The database is from a newer etcd than the one that would read it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the data is from etcd {data}, and etcd {reader} cannot read it: create the cluster with spec.version {data} or \
@@ -19,10 +19,11 @@ pub(crate) struct TooNew {
     reader: Version,
 }
 
-/// Checks that the etcd of `image` can read the database in `file`. Where either does not say its version, it is for etcd to judge.
+/// Checks that the etcd in `image` can read the database in `file`. If either version is unknown, the check is left to
+/// etcd.
 ///
 /// # Errors
-/// The database is of a later minor version.
+/// The database is from a later minor version.
 pub(crate) fn check_version(file: &Path, image: &str) -> Result<(), TooNew> {
     match (storage_version(file), Version::of_image(image)) {
         (Some(data), Some(reader)) if data > reader.minor_version() => Err(TooNew { data, reader }),
@@ -42,10 +43,10 @@ pub(crate) struct OverQuota {
     quota: u64,
 }
 
-/// Checks that the database in `file` is below `quota`, as etcd measures it: without the space that the file has preallocated.
+/// Checks that the database in `file` is below `quota`. Like etcd, this does not count preallocated space.
 ///
 /// # Errors
-/// It is not.
+/// The database has reached the quota.
 pub(crate) fn check_quota(file: &Path, quota: u64) -> Result<(), OverQuota> {
     match Database::open(file).map(|database| database.size()) {
         Ok(size) if size >= quota => Err(OverQuota { size, quota }),
@@ -56,16 +57,16 @@ pub(crate) fn check_quota(file: &Path, quota: u64) -> Result<(), OverQuota> {
 /// The last revisions of a database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct LastRevisions {
-    /// That of the last entry in the bucket `key`, from which `etcdutl` counts; 0 if there is none.
+    /// The revision of the last entry in the bucket `key`, from which `etcdutl` counts; 0 if there is none.
     pub(crate) last_key: u64,
-    /// The one that etcd reports. It is higher if a compaction has removed the last entries.
+    /// The revision that etcd reports. It is higher if a compaction has removed the last entries.
     pub(crate) current: u64,
 }
 
-/// Reads the last revisions of the database in `file`; none if it is no database.
+/// Reads the last revisions of the database in `file`. `None` if the file is not a valid database.
 pub(crate) fn revisions(file: &Path) -> Option<LastRevisions> {
     let database = Database::open(file).ok()?;
-    // A revision begins with its main part, the highest byte first.
+    // An encoded revision starts with the main revision, big-endian.
     let main = |bytes: Vec<u8>| bytes.first_chunk().copied().map(u64::from_be_bytes);
     let last_key = database.lookup(b"key")?.last_key().and_then(main).unwrap_or(0);
     let compacted = database.lookup(b"meta")?.get(b"finishedCompactRev").and_then(main);
@@ -100,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn no_file_ends_the_agent_or_keeps_it() {
+    fn no_database_file_causes_a_panic_or_hang() {
         let file = tempfile::NamedTempFile::new().unwrap();
         muster_test_corpus::feed("database", |bytes| {
             std::fs::write(file.path(), bytes).unwrap();
@@ -116,7 +117,8 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         for page in [0, 4096] {
             let mut damaged = include_bytes!("../../../tests/corpus/database/etcd-3.7.3-with-a-branch.db").to_vec();
-            // From the root bucket to the transaction: this page is now the newer one, and points outside of the file.
+            // Overwrite the fields from the root bucket to the txid. The page is now the newer one, and points outside
+            // the file.
             damaged[page + 32..page + 72].fill(0x7f);
             std::fs::write(&file, damaged).unwrap();
             assert_eq!(

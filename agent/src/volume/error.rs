@@ -1,20 +1,20 @@
-//! Errors of the volume, each with the file and with what a person can do about it.
+//! Volume errors. Each message names the file, and suggests a fix if there is one.
 
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// Something on the volume that could not be read or written.
+/// A failure to read or write the volume.
 #[derive(Debug, thiserror::Error)]
 pub enum VolumeError {
-    /// The operating system said no.
+    /// An I/O operation failed.
     #[error("cannot {what} {path}: {source}", path = path.display())]
     Io {
-        /// The attempt, as a verb: "read", "rename".
+        /// The operation, as a verb: "read", "rename".
         what: &'static str,
-        /// The file or directory it was tried on.
+        /// The affected file or directory.
         path: PathBuf,
-        /// The operating system's answer.
+        /// The underlying error.
         source: io::Error,
     },
     /// The pod's user has no access.
@@ -24,16 +24,16 @@ pub enum VolumeError {
         path = path.display()
     )]
     Denied {
-        /// The attempt, as a verb.
+        /// The operation, as a verb.
         what: &'static str,
-        /// The file or directory it was tried on.
+        /// The affected file or directory.
         path: PathBuf,
-        /// The operating system's answer.
+        /// The underlying error.
         source: io::Error,
         /// The owner and the mode of the path or its nearest visible parent, as a clause; empty if unknown.
         owner: String,
     },
-    /// The identity file is there, and is no identity.
+    /// The identity file exists but is invalid.
     #[error(
         "{path} is not a valid identity file: {why}. Nothing was changed. Restore the file or, to discard this \
          seat's data, delete the PVC and the pod; the seat then rejoins with an empty volume",
@@ -42,7 +42,7 @@ pub enum VolumeError {
     Identity {
         /// Path of the identity file.
         path: PathBuf,
-        /// The defect of the file, in words.
+        /// What is wrong with the file.
         why: String,
     },
     /// The volume belongs to another seat: it was copied, restored or mounted in the wrong place.
@@ -60,7 +60,7 @@ pub enum VolumeError {
         /// The seat that opened it.
         expected: String,
     },
-    /// The volume has no identity and holds somebody else's files.
+    /// The volume has no identity and contains another application's files.
     #[error(
         "{root} contains files that do not belong to etcd: {names}. Nothing was started or changed. Empty the \
          volume, or delete the PVC and the pod to get a new one",
@@ -72,7 +72,7 @@ pub enum VolumeError {
         /// The first few of the files.
         names: String,
     },
-    /// A volume that is to be adopted has the data of several members.
+    /// The volume to adopt contains the data of several members.
     #[error(
         "both {first} and {second} contain etcd data. Nothing was changed: keep only one of them on the volume",
         first = first.display(),
@@ -85,20 +85,20 @@ pub enum VolumeError {
         second: PathBuf,
     },
 
-    /// The write-ahead log does not say which member it belongs to.
+    /// The member ID cannot be read from the WAL.
     #[error("cannot read the member ID from {path}: {why}", path = path.display())]
     Wal {
-        /// The log segment, or the directory of segments.
+        /// The WAL segment.
         path: PathBuf,
-        /// The defect of the file, in words.
+        /// What is wrong with the segment.
         why: Malformed,
     },
 }
 
-/// The result of work on the volume.
+/// The result of a volume operation.
 pub type Result<T> = std::result::Result<T, VolumeError>;
 
-/// The defect of a log segment that could not be understood.
+/// Why a WAL segment cannot be parsed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
     /// The segment ends before its metadata record does.
@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_denied_access_names_the_owner_and_the_way_out() {
+    fn a_permission_error_names_the_owner_and_the_fix() {
         let root = tempfile::tempdir().unwrap();
         let message = |kind: io::ErrorKind| VolumeError::io("open", &root.path().join("lock"))(kind.into()).to_string();
         let found = root.path().metadata().unwrap();

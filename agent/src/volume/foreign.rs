@@ -1,23 +1,24 @@
-//! Files of somebody else: a claim of the seat's name may have been another application's.
+//! Detects foreign files. A PVC with the seat's name may have belonged to another application.
 
 use std::path::Path;
 
 use super::{Result, VolumeError};
 
-/// The folder of file systems.
+/// Created by the file system.
 const LOST_FOUND: &str = "lost+found";
-/// Names that the root of a volume may hold which is taken for new: data that a person put there, what an interrupted
-/// opening leaves, and the folder of file systems.
+/// The names that are allowed at the root of a new volume: data that an administrator put there, leftovers of an
+/// interrupted initialization, and `lost+found`.
 const KNOWN: &[&str] = &["data", "archive", "lock", "identity.tmp", LOST_FOUND];
-/// The folder of etcd's data in its data directory; another application's folder `data` has none.
+/// The subdirectory that distinguishes etcd's data directory from another application's `data`.
 const ETCD: &str = "member";
-/// Files that are named in the sentence.
+/// The maximum number of files that the error message lists.
 const NAMED: usize = 3;
 
-/// Refuses a volume with files of somebody else. Hidden ones are storage systems' own (snapshots, for one).
+/// Rejects a volume with foreign files. Hidden files are ignored, because storage systems create them, as for
+/// snapshots.
 ///
 /// # Errors
-/// There are such files, or the volume cannot be read.
+/// There are foreign files, or the volume cannot be read.
 pub(super) fn refuse(root: &Path) -> Result<()> {
     let mut names = visible(root)?;
     if names.iter().any(|name| name == "data") {
@@ -40,7 +41,7 @@ pub(super) fn refuse(root: &Path) -> Result<()> {
     })
 }
 
-/// Names in a `data` that is not etcd's data directory; none if it is, or is empty.
+/// The entries of `data`, unless it is an etcd data directory.
 fn foreign_data(data: &Path) -> Result<Vec<String>> {
     if !data.is_dir() {
         return Ok(vec!["data (a file)".to_owned()]);

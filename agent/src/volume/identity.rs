@@ -1,4 +1,4 @@
-//! `identity.json`: the name of this volume, and its notes that survive any crash.
+//! `identity.json`: the volume's name and its crash-safe state.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -20,42 +20,42 @@ const HELD: &str = "heldForRollback";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct VolumeIdentity {
-    /// The name of this lifetime of the seat's storage (a random UUID).
+    /// A random UUID that identifies this lifetime of the seat's storage.
     pub(crate) volume: String,
-    /// Its name before it gave its claim back: nothing founds under that name any more.
+    /// The volume's name before it released its bootstrap claim. That name can no longer bootstrap a cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) former_name: Option<String>,
     /// The seat: the name of the pod that this volume belongs to.
     pub(crate) pod: String,
-    /// The namespace and the EtcdCluster of the seat. Neither is there until the cluster has confirmed the member if the
-    /// file is of format version 1, or if the data came without an identity.
+    /// The seat's namespace and EtcdCluster. For a file of format version 1, or data that came without an identity,
+    /// this is unset until the cluster has confirmed the member.
     #[serde(default, flatten, skip_serializing_if = "Option::is_none")]
     pub(crate) home: Option<Home>,
-    /// The member that was added for this volume, once it was.
+    /// The member that was added for this volume, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) join: Option<JoinRecord>,
-    /// That member has not been seen to vote yet.
+    /// True until the member is seen as a voter.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) learner: bool,
-    /// The number of members that were added for the seat since it voted last, those of earlier volumes here included.
+    /// The number of members that were added for this seat since it was last a voter. It survives archiving.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(crate) join_attempts: u32,
-    /// Members that run elsewhere were there when etcd started last.
+    /// True if the cluster had external members when etcd last started.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) beside_others: bool,
-    /// The places for learners that the member's etcd has for life; 0 until a founder's has said which release it is.
+    /// The number of learner slots, fixed for the member's lifetime. 0 until a founder's etcd has reported its version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) learner_places: Option<u32>,
-    /// The raft index from which on the log has nothing of etcd 3.5; 0 if that is true of all that a member reads.
+    /// The raft index from which the WAL has no etcd 3.5 entries; 0 if the member would replay none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) log_without_3_5_from: Option<u64>,
     /// The oldest minor version of etcd that can start with the data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) storage_version: Option<String>,
-    /// A write-ahead log was seen for the present member: one that is missing later is lost.
+    /// True once the current member has had a WAL. If the WAL is missing later, it was lost.
     #[serde(default)]
     pub(crate) wal_seen: bool,
-    /// This volume claimed the birth record, and may found the cluster.
+    /// Set if this volume claimed the birth record and may bootstrap the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) claim: Option<FoundingClaim>,
     /// The data from which this volume bootstrapped its cluster; none if that started empty.
@@ -67,19 +67,19 @@ pub(crate) struct VolumeIdentity {
     /// The member on this volume was removed from its cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) tombstone: Option<Tombstone>,
-    /// The image and settings with which etcd served last.
+    /// The image and flags with which etcd last served.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_good: Option<LastGood>,
-    /// Data that etcd could not open was set aside on this volume: that is done once.
+    /// True if data that etcd could not open was archived on this volume. That is done only once.
     #[serde(default)]
     pub(crate) discarded_corrupt: bool,
-    /// The data came from a volume of another cluster, and only its database may be used, to begin this one with.
+    /// True if the data is from another cluster. Only its database may be used, to bootstrap this cluster.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) foreign: bool,
     /// etcd was stopped for a rollback, and must not start from this data unless that fails. See [`HELD`].
     #[serde(skip)]
     pub(crate) held: bool,
-    /// An archiving that has begun; see [`archive`](super::archive).
+    /// Set while archiving is in progress; see [`archive`](super::archive).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) archiving: Option<PendingArchive>,
     /// Keys that a newer version wrote and this one does not know; they are kept.
@@ -87,7 +87,8 @@ pub(crate) struct VolumeIdentity {
     pub(crate) unknown: BTreeMap<String, Value>,
 }
 
-/// The place of a cluster: without it, a copy of a volume in another namespace would run as a live member's second self.
+/// The cluster that a volume belongs to. Without it, a copy of the volume in another namespace would run as a duplicate
+/// of a live member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Home {
@@ -105,12 +106,12 @@ pub(crate) struct JoinRecord {
     pub(crate) cluster_id: HexId,
 }
 
-/// The claim that a volume made on the birth record.
+/// A volume's bootstrap claim on the birth record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct FoundingClaim {
     pub(crate) token: String,
-    /// The cluster ID that follows from it.
+    /// The cluster ID that is derived from the token.
     pub(crate) cluster_id: HexId,
 }
 
@@ -134,7 +135,7 @@ pub(crate) struct LastGood {
     pub(crate) options: Vec<String>,
 }
 
-/// An archiving that was recorded; opening the volume finishes it.
+/// The recorded intent to archive the data. Opening the volume completes it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct PendingArchive {
@@ -145,13 +146,13 @@ pub(crate) struct PendingArchive {
     /// The name of the new volume.
     pub(crate) volume: String,
     pub(crate) discarded_corrupt: bool,
-    /// True if the volume keeps its name and its claim: it is to found a cluster, without the data or with its database.
+    /// True if the volume keeps its name and bootstrap claim, to bootstrap an empty cluster or one from a snapshot.
     #[serde(default, rename = "unborn")]
     pub(crate) founds: bool,
 }
 
 impl VolumeIdentity {
-    /// Gives the volume that is named `from` another name.
+    /// Renames the volume if its name is still `from`.
     pub(crate) fn rename(&mut self, from: &str, to: String) {
         if self.volume == from {
             self.former_name = Some(std::mem::replace(&mut self.volume, to));
@@ -223,9 +224,9 @@ pub(crate) fn read(root: &Path) -> Result<Option<VolumeIdentity>> {
     }
 }
 
-/// The identity in a file, which somebody else may have written: data moves nowhere but below `archive/`.
+/// Parses an identity file. The file is untrusted, so a pending archive must not point outside `archive/`.
 fn parse(text: &[u8]) -> std::result::Result<VolumeIdentity, String> {
-    // By way of a value, in which each key is there once.
+    // Parse into a `Value` first, which removes duplicate keys.
     let value: Value = serde_json::from_slice(text).map_err(|error| error.to_string())?;
     let (value, held) = unwrapped(value);
     let names_a_home = value.get("namespace").or(value.get("cluster")).is_some();
@@ -255,7 +256,7 @@ fn is_plain_name(name: &str) -> bool {
     Path::new(name).file_name().is_some_and(|file| file == name)
 }
 
-/// Replaces the identity: after a crash the file has the old or the new content, whole.
+/// Replaces the identity file atomically.
 pub(crate) fn write(root: &Path, identity: &VolumeIdentity) -> Result<()> {
     let path = path(root);
     let stored = fs::read(&path).ok().and_then(|text| serde_json::from_slice(&text).ok());
@@ -267,8 +268,8 @@ pub(crate) fn write(root: &Path, identity: &VolumeIdentity) -> Result<()> {
     write_atomically(root, &path, &text)
 }
 
-/// The identity as text. A note that says what it says in the file already stays as it is there, since a newer version
-/// may have written more into it.
+/// Serializes the identity. A nested object whose known fields are unchanged is kept as stored, because a newer version
+/// may have added fields to it.
 fn text(identity: &VolumeIdentity, stored: Option<Value>) -> serde_json::Result<Vec<u8>> {
     let mut next = serde_json::to_value(identity)?;
     let stored = stored.map(|content| unwrapped(content).0);
@@ -285,7 +286,7 @@ fn text(identity: &VolumeIdentity, stored: Option<Value>) -> serde_json::Result<
     serde_json::to_vec_pretty(&next)
 }
 
-/// Writes a file of the directory `dir` so that it is whole or absent, whatever happens.
+/// Writes a file in the directory `dir` atomically and durably.
 pub(crate) fn write_atomically(dir: &Path, path: &Path, content: &[u8]) -> Result<()> {
     let temporary = path.with_extension("tmp");
     let write = || {

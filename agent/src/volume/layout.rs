@@ -1,15 +1,15 @@
-//! The place of etcd's data on a volume that another tool has used. Charts and operators choose different data directories.
+//! Locates etcd's data on a volume from another tool. Charts and operators use different data directories.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::{Result, VolumeError, sync_dir};
 
-/// Moves the one directory `member` at the root of the volume, or in a directory there, to `data/member`. Returns true if
-/// that exists afterwards. Other files stay where they are.
+/// Finds the only `member` directory, at the volume's root or one level down, and moves it to `data/member`. Returns
+/// true if `data/member` exists afterwards. Other files are untouched.
 ///
 /// # Errors
-/// There are several, or the volume cannot be read or written.
+/// There are several such directories, or the volume cannot be read or written.
 pub(super) fn gather(root: &Path) -> Result<bool> {
     let (data, target) = (root.join("data"), root.join("data").join("member"));
     if target.try_exists().map_err(VolumeError::io("read", &target))? {
@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn the_data_of_a_chart_is_adopted_wherever_it_lies_and_whether_or_not_it_was_refused_before() {
+    fn chart_data_is_adopted_in_any_layout_even_after_a_refusal() {
         for files in [
             &["data/member/snap/db", "data/member_id"][..],
             &["data/member/snap/db", "member_removal.log"],

@@ -1,15 +1,15 @@
-//! The lock on the volume: one etcd at a time.
+//! The volume lock, which allows one etcd at a time.
 //!
-//! Two pods can share a ReadWriteOnce volume on one node, after a deletion that was
-//! forced while the old pod still ran. etcd locks its own files too, but only after the
-//! agent has planned the start; this lock is taken before a plan is asked for.
+//! Two pods on one node can share a ReadWriteOnce volume if the old pod was force-deleted while still running. etcd
+//! locks its own files too, but only after the agent has planned the start. The launcher takes this lock before it
+//! accepts a plan.
 
 use std::fs::{File, TryLockError};
 use std::path::Path;
 
 use super::{Result, VolumeError};
 
-/// The volume is ours until this is dropped, or the process ends.
+/// Holds the lock until it is dropped or the process exits.
 #[derive(Debug)]
 pub(crate) struct VolumeLock {
     _file: File,

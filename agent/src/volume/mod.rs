@@ -1,23 +1,22 @@
-//! The volume of a seat: its identity, etcd's data, and the data that was set aside.
+//! A seat's volume: its identity, etcd's data, and archived data.
 //!
 //! ```text
 //! /var/lib/etcd
 //! ├── identity.json     the volume's identity (see [`identity`])
-//! ├── lock              held by the launcher while it lives (see [`lock`])
-//! ├── snapshot-….db     with which the cluster is to begin (see [`snapshot`])
+//! ├── lock              held by the launcher while it runs (see [`lock`])
+//! ├── snapshot-….db     the snapshot to bootstrap from (see [`snapshot`])
 //! ├── staged/           the snapshot and the data for a rollback (see [`staged`])
 //! ├── data/             etcd's data directory
 //! │   └── member/wal/   its write-ahead log (see [`wal`])
-//! └── archive/          data that made way, never deleted in order to join (see [`archive`])
+//! └── archive/          old data; a join never deletes the last complete copy (see [`archive`])
 //!     └── 1-removed-member/
 //!         ├── why.txt
 //!         └── data/
 //! ```
 //!
-//! A volume without an identity is taken only if there is nothing else at its root, but for
-//! what storage itself puts there (see [`foreign`]). Later, anything else is left alone. Every change
-//! survives a crash at any point: opening the volume again finishes an archiving
-//! that was cut short.
+//! A volume without an identity is accepted only if it has no foreign files, apart from those of the storage system
+//! (see [`foreign`]). Once it has an identity, other files are ignored. Every change is crash-safe: opening the volume
+//! completes interrupted archiving.
 
 pub(crate) mod archive;
 pub(crate) mod database;
@@ -53,14 +52,13 @@ pub(crate) struct Volume {
 }
 
 impl Volume {
-    /// Opens the volume at `root` for the seat `pod` of the cluster at `home`.
+    /// Opens the volume at `root` for the seat `pod` of the cluster `home`.
     ///
-    /// A volume without an identity gets one, named by `random`; its home only if there is no data. An archiving that was
-    /// cut short is finished first, so what comes back is never a state in between.
+    /// A volume without an identity gets one, with a UUID from `random`. `home` is recorded in it only if there is no
+    /// data. Interrupted archiving is completed first, so the caller never sees an intermediate state.
     ///
     /// # Errors
-    /// The volume belongs to another seat or another cluster, holds somebody else's files, or cannot be read or
-    /// written.
+    /// The volume belongs to another seat or cluster, contains foreign files, or cannot be read or written.
     pub(crate) fn open(root: impl Into<PathBuf>, pod: &str, home: &Home, random: [u8; 16]) -> Result<Self> {
         let root = root.into();
         let elsewhere = |found: &VolumeIdentity| found.home.as_ref().is_some_and(|found| found != home);
@@ -87,11 +85,11 @@ impl Volume {
         Ok(volume)
     }
 
-    /// Makes the volume of another seat, another cluster or another tool this seat's. Its data stays, and may only begin another cluster. What is
-    /// no whole copy of a member's data is set aside. One that was adopted before, and never began, is as it came.
+    /// Adopts a volume from another seat, cluster or tool. Its data is kept, but may only be used to bootstrap a new
+    /// cluster. Incomplete data is archived. A volume that was adopted before but never started can be adopted again.
     ///
     /// # Errors
-    /// The volume holds other files and no etcd data, or cannot be read or written.
+    /// The volume has foreign files and no etcd data, has several members' data, or cannot be read or written.
     pub(crate) fn adopt(root: impl Into<PathBuf>, pod: &str, home: Home, random: [u8; 16]) -> Result<Self> {
         let root = root.into();
         let old = identity::read(&root)?;
@@ -100,7 +98,7 @@ impl Volume {
             foreign::refuse(&root)?;
         }
         let partial = old.is_some_and(|old| {
-            // An identity without a home was written for data that was there before it.
+            // An identity without `home` was written for preexisting data.
             let began = old.wal_seen || old.foreign || old.home.is_none();
             old.learner || old.tombstone.is_some() || old.archiving.is_some() || !began
         });
@@ -141,38 +139,37 @@ impl Volume {
         Ok(())
     }
 
-    /// Writes the identity as it is, durably: a test, before something must be noted, of whether it can be.
+    /// Rewrites the unchanged identity, to check that the volume is writable before a step that must be recorded.
     pub(crate) fn rewrite(&self) -> Result<()> {
         identity::write(&self.root, &self.identity)
     }
 
-    /// The member and the cluster that the write-ahead log belongs to; `None` without a log.
+    /// The member ID and cluster ID in the WAL. `None` if there is no WAL.
     pub(crate) fn wal_metadata(&self) -> Result<Option<Metadata>> {
         wal::read_metadata(&self.data_dir())
     }
 
-    /// Moves etcd's data out of the way and makes this a new volume: see [`archive`].
+    /// Archives etcd's data and gives the volume a new identity: see [`archive`].
     ///
-    /// Returns the directory it now lies in, or `None` if there was no data. After an
-    /// error it may have begun: call it again before etcd starts on this volume (see
-    /// [`Volume::is_archiving`]).
+    /// Returns the archive directory, or `None` if there was no data. An error can leave archiving incomplete. Call
+    /// this again before etcd starts on the volume (see [`Volume::is_archiving`]).
     pub(crate) fn archive(&mut self, archiving: Archiving) -> Result<Option<PathBuf>> {
         archive::begin(self, archiving, false)
     }
 
-    /// True if etcd was cut short before its first write on this volume, which founds: its
-    /// log is there, and it can neither serve nor resume.
+    /// True if the founder's etcd was interrupted before its first commit. A WAL exists, but etcd cannot resume from
+    /// it.
     pub(crate) fn is_unborn(&self) -> Result<bool> {
         let founds = self.identity.claim.is_some() && self.identity.join.is_none() && !self.identity.wal_seen;
         Ok(founds && wal::is_unborn(&self.data_dir())?)
     }
 
-    /// Moves such a log out of the way; the volume keeps its identity, and may found again.
+    /// Archives a WAL without a commit. The volume keeps its name and bootstrap claim, and may bootstrap again.
     pub(crate) fn archive_unborn(&mut self, archiving: Archiving) -> Result<Option<PathBuf>> {
         archive::begin(self, archiving, true)
     }
 
-    /// The index of the newest raft snapshot in the data; none if there is none. It is in the file's name, after the term.
+    /// The index of the newest raft snapshot, if any. The files are named `{term}-{index}.snap`.
     pub(crate) fn newest_snapshot(&self) -> Option<u64> {
         let files = std::fs::read_dir(self.data_dir().join("member").join("snap")).ok()?;
         let names = files.flatten().filter_map(|file| file.file_name().into_string().ok());
@@ -183,31 +180,32 @@ impl Volume {
         indexes.max()
     }
 
-    /// True if an archiving began and could not be finished: etcd must not start now.
+    /// True if archiving is incomplete. etcd must not start in this state.
     pub(crate) fn is_archiving(&self) -> bool {
         self.identity.archiving.is_some()
     }
 
-    /// Deletes all but the newest archive of a log that was never written to.
+    /// Deletes all but the newest archive of a WAL without a commit.
     pub(crate) fn prune_unborn(&self) -> Result<()> {
         archive::prune_unborn(&self.root)
     }
 
-    /// Deletes archives, but for the newest `keep`.
+    /// Deletes all but the newest `keep` archives, and those too while free space is below `min_free`.
     ///
-    /// For when this volume's member is a voter. With less than `min_free` on the disk the newest archives go too.
+    /// Call this only when the volume's member is a voter.
     pub(crate) fn prune(&self, keep: usize, min_free: MinFree) -> Result<Pruned> {
         archive::prune(&self.root, keep, min_free)
     }
 
-    /// Deletes older archives if a joiner's database of that many bytes has no room beside them, and returns their names.
+    /// Deletes older archives until a database of `database` bytes fits, and returns their names.
     ///
-    /// For when etcd is about to start for a join. The newest archive stays, and the newest of a member's whole data.
+    /// Call this before etcd starts to join. The newest complete copy and the newest archive that is not a learner's
+    /// are kept.
     pub(crate) fn make_room(&self, database: u64) -> Result<Vec<String>> {
         archive::make_room(&self.root, database, archive::free)
     }
 
-    /// True if there are archives while less than `min_free` is left on the disk.
+    /// True if free space is below `min_free` and there are deletable archives.
     pub(crate) fn has_archives_in_the_way(&self, min_free: MinFree) -> Result<bool> {
         archive::is_in_the_way(&self.root, min_free)
     }
@@ -217,7 +215,7 @@ impl Volume {
     }
 }
 
-/// A seat, for people.
+/// Describes a seat for an error message.
 fn place(pod: &str, home: Option<&Home>) -> String {
     match home {
         Some(Home { namespace, cluster }) => format!("pod {pod} of EtcdCluster {cluster} in namespace {namespace}"),
@@ -225,7 +223,7 @@ fn place(pod: &str, home: Option<&Home>) -> String {
     }
 }
 
-/// Makes what happened in a directory (a rename, a new file) survive a crash.
+/// Syncs a directory, so that renames and new files in it survive a crash.
 fn sync_dir(dir: &Path) -> Result<()> {
     std::fs::File::open(dir)
         .and_then(|dir| dir.sync_all())

@@ -1,15 +1,15 @@
-//! A snapshot with which the cluster is to begin: a file on the founder's volume until etcd's data is made from it.
+//! The snapshot that a cluster bootstraps from. It is stored on the founder's volume until it has been restored.
 //!
 //! ```text
-//! snapshot-{which}.part   is being received
-//! snapshot-{which}.db     is whole: `etcdutl` makes `restored` from it
-//! snapshot-{which}.json   is its sender's description of it
-//! restored/               is being made; whole, it becomes `data`
-//! restored/snapshot-{which}/   was prepared for a rollback, and becomes `data` without `etcdutl`
+//! snapshot-{which}.part        an upload in progress
+//! snapshot-{which}.db          the complete snapshot, which `etcdutl` restores
+//! snapshot-{which}.json        the sender's metadata
+//! restored/                    a restore in progress; renamed to `data` when complete
+//! restored/snapshot-{which}/   prepared for a rollback; renamed to `data` without `etcdutl`
 //! ```
 //!
-//! The name stands for the claim under which the file came and for the snapshot that was asked for, so that what is left of
-//! another founding counts for nothing.
+//! `{which}` is a digest of the bootstrap claim's token and the requested snapshot, so leftovers of another bootstrap
+//! are ignored.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -22,13 +22,14 @@ use super::{Archiving, Result, Volume, VolumeError, archive, database, sync_dir}
 const PREFIX: &str = "snapshot-";
 
 impl Volume {
-    /// The file of the snapshot that the record calls `wanted`, for the claim of `token`, whether it exists or not.
+    /// The path of the snapshot that the birth record calls `wanted`, for the bootstrap claim `token`. It may not
+    /// exist.
     pub(crate) fn snapshot(&self, token: &str, wanted: &str) -> PathBuf {
         let which = digest(format!("{token}\n{wanted}").as_bytes());
         self.root.join(format!("{PREFIX}{which}.db"))
     }
 
-    /// The folder in which data is made from a snapshot.
+    /// The directory into which a snapshot is restored.
     pub(crate) fn restored(&self) -> PathBuf {
         self.root.join("restored")
     }
@@ -45,10 +46,10 @@ impl Volume {
         files.filter_map(|file| Some(database::revisions(&file)?.current))
     }
 
-    /// Checks that a second database of the same size has room beside the present one.
+    /// Checks that there is free space for a second copy of the database.
     ///
     /// # Errors
-    /// It has not, or the volume cannot be measured.
+    /// There is too little free space, or it cannot be measured.
     pub(crate) fn has_room_for_another(&self) -> anyhow::Result<()> {
         let database = self.database();
         let needed = database
@@ -65,13 +66,13 @@ impl Volume {
         Ok(())
     }
 
-    /// Sets etcd's data aside, and keeps its database as the snapshot `file`: the next cluster is founded with it.
+    /// Archives etcd's data, and keeps its database as the snapshot `file` to bootstrap the next cluster from.
     ///
     /// # Errors
-    /// As for [`Volume::archive`], or the database cannot be kept.
+    /// As for [`Volume::archive`], or the database cannot be linked or copied.
     pub(crate) fn keep_database(&mut self, file: &Path, archiving: Archiving) -> Result<()> {
         let database = self.database();
-        // Not at an archiving that was cut short: the link is there already.
+        // On a retry, the database may already be linked and archived.
         if database.exists() {
             match std::fs::remove_file(file) {
                 Err(error) if error.kind() != ErrorKind::NotFound => {
@@ -79,7 +80,7 @@ impl Volume {
                 }
                 _ => {}
             }
-            // Not every file system has links.
+            // Not every file system supports hard links.
             let kept = std::fs::hard_link(&database, file).or_else(|_| std::fs::copy(&database, file).map(drop));
             kept.map_err(VolumeError::io("keep the database as", file))?;
             sync_dir(&self.root)?;
@@ -87,10 +88,10 @@ impl Volume {
         archive::begin(self, archiving, true).map(drop)
     }
 
-    /// Deletes what a founding from a snapshot has left, for when the cluster is formed or another snapshot is to come.
+    /// Deletes the leftovers of a restore, once the cluster has formed or another snapshot is expected.
     ///
     /// # Errors
-    /// Something cannot be deleted.
+    /// A file cannot be deleted.
     pub(crate) fn forget_snapshots(&self) -> Result<()> {
         for entry in std::fs::read_dir(&self.root).map_err(VolumeError::io("list", &self.root))? {
             let path = entry.map_err(VolumeError::io("list", &self.root))?.path();
@@ -130,7 +131,7 @@ mod tests {
     use crate::volume::{FoundingClaim, Home};
 
     #[test]
-    fn a_database_that_is_kept_founds_and_the_volume_keeps_its_claim_and_nothing_else() {
+    fn a_kept_database_becomes_the_snapshot_and_the_bootstrap_claim_survives() {
         let root = tempfile::tempdir().unwrap();
         let home = Home {
             namespace: "ns".into(),
@@ -168,7 +169,7 @@ mod tests {
         let identity = volume.identity();
         assert_eq!((&identity.volume, &identity.claim), (&name, &claim));
         assert!(!identity.wal_seen && identity.learner_places.is_none());
-        // Once more after a crash: what was kept stays.
+        // A retry after a crash keeps the snapshot.
         volume.keep_database(&file, archiving()).unwrap();
         assert_eq!(kept(file), "all there is");
         volume.forget_snapshots().unwrap();

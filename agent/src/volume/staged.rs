@@ -1,12 +1,12 @@
-//! The snapshot that is staged for a rollback and the data directory that is made from it, beside the data of an etcd that serves.
+//! Stages a rollback's snapshot and the data directory restored from it, while etcd is still serving.
 //!
 //! ```text
-//! staged/{request}/snapshot.{random}.part   is being received
-//! staged/{request}/snapshot.db              is complete and verified
-//! staged/{request}/snapshot.json            is its sender's description of it
-//! staged/{request}/attempt.json             is written before `etcdutl` starts, which it does once
-//! staged/{request}/restored/                is being made
-//! staged/{request}/data/                    is complete and durable
+//! staged/{request}/snapshot.{random}.part   an upload in progress
+//! staged/{request}/snapshot.db              the complete, verified snapshot
+//! staged/{request}/snapshot.json            the sender's metadata
+//! staged/{request}/attempt.json             written before the only run of `etcdutl`
+//! staged/{request}/restored/                a restore in progress
+//! staged/{request}/data/                    the complete, durable data directory
 //! ```
 
 use std::fs;
@@ -37,10 +37,10 @@ pub(crate) struct NoRoom {
     received: u64,
 }
 
-/// Checks that `free` bytes are enough to restore the `received` bytes of a snapshot, which are on the volume already.
+/// Checks that `free` bytes are enough to restore the `received` bytes of a snapshot, which are already on the volume.
 ///
 /// # Errors
-/// They are not.
+/// There is too little free space.
 pub(crate) fn check_room(free: u64, received: u64) -> std::result::Result<(), NoRoom> {
     match free >= received.saturating_add(RESERVE) {
         true => Ok(()),
@@ -48,7 +48,7 @@ pub(crate) fn check_room(free: u64, received: u64) -> std::result::Result<(), No
     }
 }
 
-/// What the preparation of a data directory has fixed.
+/// The parameters that a prepared data directory depends on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Attempt {
@@ -103,7 +103,7 @@ impl Volume {
         serde_json::from_slice(&fs::read(self.staging().join(id).join(ATTEMPT)).ok()?).ok()
     }
 
-    /// The request that there are staged files of.
+    /// The ID of the request that has staged files, if any.
     pub(crate) fn staged_request(&self) -> Option<String> {
         let entry = fs::read_dir(self.staging()).ok()?.next()?.ok()?;
         Some(entry.file_name().to_string_lossy().into_owned())
@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_needs_room_for_its_restore_and_for_etcd() {
+    fn a_snapshot_needs_free_space_for_its_restore_and_for_etcd() {
         assert_eq!(check_room(RESERVE + 700, 700), Ok(()));
         let error = check_room(RESERVE + 699, 700).unwrap_err().to_string();
         assert!(error.contains("raise spec.storage.size"), "{error}");

@@ -1,4 +1,4 @@
-//! Volumes that came from elsewhere.
+//! Tests of volume adoption.
 
 use super::*;
 
@@ -10,14 +10,14 @@ fn home(cluster: &str) -> Home {
 }
 
 #[test]
-fn a_volume_that_is_taken_over_again_keeps_its_data_and_part_of_a_members_data_makes_way() {
+fn repeated_adoption_keeps_complete_data_and_archives_incomplete_data() {
     for whole in [true, false] {
         let root = tempfile::tempdir().unwrap();
         let mut volume = Volume::open(root.path(), "old-0", &home("old"), [1; 16]).unwrap();
         volume.update(|identity| identity.wal_seen = true).unwrap();
         volume.update(|identity| identity.learner = !whole).unwrap();
         std::fs::create_dir_all(volume.data_dir().join("member")).unwrap();
-        // The first of them was given up before it had begun.
+        // The first cluster is abandoned before it starts.
         for cluster in ["first", "second"] {
             let pod = format!("{cluster}-0");
             assert!(Volume::open(root.path(), &pod, &home(cluster), [2; 16]).is_err());

@@ -1,11 +1,11 @@
-//! The room on the disk of a volume, and what archives take of it.
+//! Measures a volume's free space and the size of its archives.
 
 use std::path::Path;
 
 use super::archive::{archives, bytes, list};
 use super::{Result, VolumeError};
 
-/// The room on a volume's disk, in bytes.
+/// A volume's disk usage. Sizes are in bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Usage {
     /// Size of the disk.

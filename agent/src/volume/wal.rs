@@ -1,7 +1,7 @@
-//! Facts from etcd's write-ahead log: the member and the cluster that it belongs to, and whether certain records are in it.
+//! Reads etcd's write-ahead log (WAL): the member ID, the cluster ID, and whether it contains certain records.
 //!
-//! A log is a directory of segments, `{sequence}-{index}.wal`. Each segment is a row of
-//! frames, and begins with a checksum record and the metadata record:
+//! A WAL is a directory of segments named `{sequence}-{index}.wal`. Each segment is a sequence of frames, and starts
+//! with a checksum record and the metadata record:
 //!
 //! ```text
 //! frame    = length: u64 little endian   bits 0–55: bytes of the record
@@ -19,7 +19,7 @@ use std::time::Duration;
 use super::error::Malformed;
 use super::{Result, VolumeError};
 
-/// The identity that a write-ahead log holds.
+/// The IDs in a WAL's metadata record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Metadata {
     /// The ID of the member.
@@ -28,16 +28,16 @@ pub struct Metadata {
     pub cluster_id: u64,
 }
 
-/// One file of a log.
+/// One file of a WAL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Segment {
     /// The Raft index of its first entry.
     pub(crate) first_index: u64,
-    /// The time in which it was written; the longest duration if that is unknown.
+    /// How long the segment took to fill; `Duration::MAX` if unknown.
     pub(crate) fill_time: Duration,
 }
 
-/// Enough for both records: they are some 50 bytes together.
+/// The bytes to read for the checksum and metadata records, which take about 50 bytes together.
 const HEAD: u64 = 4096;
 const TYPE_METADATA: u64 = 1;
 const TYPE_ENTRY: u64 = 2;
@@ -45,12 +45,12 @@ const TYPE_STATE: u64 = 3;
 const TYPE_CRC: u64 = 4;
 const TYPE_SNAPSHOT: u64 = 5;
 
-/// True if etcd finds a log in the data directory `data`, and resumes: any `*.wal` file.
+/// True if the data directory `data` has any `*.wal` file, in which case etcd resumes from it.
 pub fn has_wal(data: &Path) -> Result<bool> {
     Ok(!segments(data)?.is_empty())
 }
 
-/// The files of the log in the data directory `data`, oldest first.
+/// The WAL segments in the data directory `data`, oldest first.
 pub(crate) fn list(data: &Path) -> Result<Vec<Segment>> {
     let (mut list, mut previous) = (Vec::new(), None);
     for path in segments(data)? {
@@ -71,10 +71,10 @@ pub(crate) fn list(data: &Path) -> Result<Vec<Segment>> {
     Ok(list)
 }
 
-/// The identity in the log of the data directory `data`; `None` if there is no log.
+/// Reads the WAL metadata in the data directory `data`. `None` if there is no WAL.
 ///
-/// Any segment will do: each one repeats the metadata. The newest that can be read
-/// counts; if none can, the error is about the newest.
+/// Every segment repeats the metadata, so the newest readable one is used. If none is readable, the error is that of
+/// the newest segment.
 pub fn read_metadata(data: &Path) -> Result<Option<Metadata>> {
     let mut newest_error = None;
     for path in segments(data)?.into_iter().rev() {
@@ -86,11 +86,11 @@ pub fn read_metadata(data: &Path) -> Result<Option<Metadata>> {
     newest_error.map_or(Ok(None), Err)
 }
 
-/// True if the log is whole, and yet nothing was ever committed in it: etcd was cut short
-/// between making the log and its first write. Content that is unclear says no.
+/// True if the WAL is intact but has no commit: etcd was interrupted between creating it and its first write. False if
+/// a record cannot be parsed.
 ///
-/// For a founder that is a dead end: its membership is in that first write, and an etcd
-/// that resumes without it waits for a leader for ever.
+/// A founder cannot recover from this state. Its membership is in that first write, and without it etcd waits forever
+/// for a leader.
 pub fn is_unborn(data: &Path) -> Result<bool> {
     let segments = segments(data)?;
     let [only] = segments.as_slice() else {
@@ -101,15 +101,15 @@ pub fn is_unborn(data: &Path) -> Result<bool> {
 }
 
 fn holds_no_commit(log: impl Read) -> io::Result<bool> {
-    // The commit index of raft's state, the index of a snapshot.
+    // Field 3 of a HardState is the commit index, and field 1 of a snapshot is its index.
     let commits = |kind, [_, first, _, third]: [u64; 4]| {
         (kind == TYPE_STATE && third > 0) || (kind == TYPE_SNAPSHOT && first > 0)
     };
     Ok(find_record(log, commits)? == Search::Absent)
 }
 
-/// True if the log of an etcd that does not run has a membership change after the raft index `index`, committed or not, or
-/// if it no longer has all entries after that index.
+/// True if the WAL has a membership change after the raft index `index`, committed or not, or lacks some entries after
+/// that index. etcd must be stopped.
 pub fn changes_membership_after(data: &Path, index: u64) -> Result<bool> {
     // An entry is {1: type, 2: term, 3: index}, and every type but 0 changes the membership.
     let changes = |kind, [_, entry_type, _, at]: [u64; 4]| kind == TYPE_ENTRY && entry_type != 0 && at > index;
@@ -128,7 +128,7 @@ pub fn changes_membership_after(data: &Path, index: u64) -> Result<bool> {
     Ok(true)
 }
 
-/// A raft index that no entry in the log of an etcd that does not run exceeds.
+/// An upper bound on the raft indexes in the WAL. etcd must be stopped.
 pub fn last_index(data: &Path) -> Result<u64> {
     let Some(path) = segments(data)?.pop() else {
         return Ok(0);
@@ -160,7 +160,7 @@ enum Search {
     Unclear,
 }
 
-/// Reads records until the zeros that etcd allocated in advance, or until one `matches` by its type and its numbers.
+/// Reads records until one `matches` by its type and varint fields, or until the preallocated zeros begin.
 fn find_record(mut log: impl Read, mut matches: impl FnMut(u64, [u64; 4]) -> bool) -> io::Result<Search> {
     let mut bytes = Vec::new();
     loop {
@@ -192,7 +192,7 @@ fn find_record(mut log: impl Read, mut matches: impl FnMut(u64, [u64; 4]) -> boo
     }
 }
 
-/// Reads the identity out of the first bytes of a log segment.
+/// Parses the metadata from the first bytes of a WAL segment.
 pub fn parse_segment(head: &[u8]) -> std::result::Result<Metadata, Malformed> {
     let mut rest = head;
     let crc = Record::parse(take_frame(&mut rest)?)?;
@@ -203,7 +203,7 @@ pub fn parse_segment(head: &[u8]) -> std::result::Result<Metadata, Malformed> {
     if metadata.kind != TYPE_METADATA {
         return Err(Malformed::Garbled);
     }
-    // A segment's checksums go on from the segment before it.
+    // The checksum continues from the previous segment.
     if crc32c(crc.crc, metadata.data) != metadata.crc {
         return Err(Malformed::Checksum);
     }
@@ -327,7 +327,7 @@ fn take_varint(rest: &mut &[u8]) -> std::result::Result<u64, Malformed> {
     Err(Malformed::Garbled)
 }
 
-/// The Castagnoli checksum, one bit at a time: it is for a few dozen bytes.
+/// CRC-32C. A bitwise implementation is fast enough for a few dozen bytes.
 fn crc32c(previous: u32, bytes: &[u8]) -> u32 {
     let mut crc = !previous;
     for &byte in bytes {

@@ -9,7 +9,7 @@ pub(crate) mod one_line;
 #[cfg(test)]
 mod tests;
 
-/// Each phrase for the operator's users, with that for the chart's. They are replaced in this order.
+/// Pairs of a phrase for operator users and its replacement for chart users, applied in this order.
 const FOR_CHART: &[(&str, &str)] = &[
     ("raise spec.storage.quota, or set", "set"),
     ("spec.storage.quota", "--quota-backend-bytes in etcdOptions"),
@@ -50,12 +50,12 @@ pub(crate) fn set_chart(is_chart: bool) {
     IS_CHART.store(is_chart, Ordering::Relaxed);
 }
 
-/// A message for this cluster's user.
+/// Adapts a message to how this cluster was installed.
 pub(crate) fn fitted(message: String) -> String {
     if is_chart() { for_chart(message) } else { message }
 }
 
-/// A message for a user of the chart.
+/// Adapts a message for a user of the chart.
 pub(crate) fn for_chart(message: String) -> String {
     FOR_CHART
         .iter()

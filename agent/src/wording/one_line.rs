@@ -1,9 +1,9 @@
-//! Words of others, made to fit one line of a sentence.
+//! Shortens another program's output to one line, for quoting in a message.
 
-/// Letters of another program's words in a sentence; the rest is cut.
+/// The maximum number of quoted characters.
 pub(crate) const LONGEST: usize = 300;
 
-/// A text without line breaks and control characters, cut to [`LONGEST`].
+/// Collapses whitespace and control characters into single spaces, and truncates the text.
 pub(crate) fn one_line(text: &str) -> String {
     let words: Vec<_> = text
         .split(|letter: char| letter.is_whitespace() || letter.is_control())
@@ -21,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_of_others_fit_one_line() {
+    fn text_is_collapsed_to_one_line_and_truncated() {
         assert_eq!(one_line(" a\r\nb\t\u{1b}[0m  c\n"), "a b [0m c");
         let long = one_line(&"é".repeat(2 * LONGEST));
         assert_eq!((long.chars().count(), long.chars().last()), (LONGEST + 1, Some('…')));

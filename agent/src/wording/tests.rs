@@ -66,7 +66,7 @@ fn has_any(message: &str, phrases: &[&str]) -> bool {
 }
 
 #[test]
-fn no_message_offers_a_cure_that_its_reader_lacks() {
+fn no_message_suggests_a_fix_that_is_unavailable_to_its_reader() {
     let mut wrong = Vec::new();
     for message in messages() {
         let of_chart = has_any(&message, &CHART_ONLY);

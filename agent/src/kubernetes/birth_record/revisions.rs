@@ -7,13 +7,12 @@ use muster_api::values::revision;
 use super::{BirthFailure, BirthStore};
 
 impl BirthStore {
-    /// Notes revisions of this cluster's data, on any seat.
+    /// Records revisions that were observed on any seat of this cluster.
     pub(crate) fn saw_revisions(&self, seen: impl IntoIterator<Item = u64>) {
         self.highest_revision
             .fetch_max(revision::highest(seen), Ordering::Relaxed);
     }
 
-    /// The highest revision that was noted.
     pub(crate) fn highest_revision(&self) -> u64 {
         self.highest_revision.load(Ordering::Relaxed)
     }

@@ -11,16 +11,16 @@ use super::{BirthFailure, BirthStore};
 const OVER: BirthFailure = BirthFailure::Changed("the rollback is over");
 
 impl BirthStore {
-    /// The raft index of the switch of the request `id`, as read last.
+    /// The raft index at which the rollback `id` began to switch, as last read.
     pub(crate) fn switch_index(&self, id: &str) -> Option<u64> {
         let progress = self.known.lock().ok()?.as_ref()?.rollback_progress()?;
         (progress.id == id).then_some(progress.index)
     }
 
-    /// Writes that the members are to stop.
+    /// Records that the members must stop.
     ///
     /// # Errors
-    /// The record has changed, or no answer.
+    /// The record has changed, or the write failed.
     pub(crate) async fn switch(&self, voters: Vec<HexId>, index: u64, index_limit: u64) -> Result<(), BirthFailure> {
         self.write(|record| {
             let progress = Progress {
@@ -34,10 +34,10 @@ impl BirthStore {
         .await
     }
 
-    /// Writes that `member` has stopped.
+    /// Records that `member` has stopped.
     ///
     /// # Errors
-    /// The record has changed, or no answer.
+    /// The record has changed, or the write failed.
     pub(crate) async fn report_stopped(&self, member: HexId) -> Result<(), BirthFailure> {
         self.write(|record| {
             let mut progress = switching(&record).ok_or(OVER)?;
@@ -47,11 +47,10 @@ impl BirthStore {
         .await
     }
 
-    /// Claims the record for the cluster that replaces the one in it. To an agent that does not know rollbacks, this is a
-    /// recovery that has begun.
+    /// Claims the record for the replacement cluster. An agent without rollback support sees a recovery in progress.
     ///
     /// # Errors
-    /// The record has changed, or no answer.
+    /// The record has changed, or the write failed.
     pub(crate) async fn begin_rollback(&self, claim: Claim) -> Result<(), BirthFailure> {
         let transport = self.api.config.certificates.transport();
         self.write(|record| {
@@ -77,10 +76,10 @@ impl BirthStore {
         .await
     }
 
-    /// Writes that the rollback of the request `id` has failed.
+    /// Records that the rollback `id` has failed.
     ///
     /// # Errors
-    /// The record has changed, or no answer.
+    /// The record has changed, or the write failed.
     pub(crate) async fn fail_rollback(&self, id: &str, why: &str) -> Result<(), BirthFailure> {
         self.write(|record| {
             let progress = switching(&record).map_or_else(|| first_progress(&record), Ok)?;
@@ -93,7 +92,7 @@ impl BirthStore {
     }
 }
 
-/// The progress with which a request begins, if it has had none.
+/// The initial progress of the requested rollback. Fails if the request was already attempted.
 fn first_progress(record: &BirthRecord) -> Result<Progress, BirthFailure> {
     let request = record.rollback_request().ok_or(OVER)?;
     if record
@@ -129,7 +128,7 @@ fn failed(progress: Progress, why: &str) -> Progress {
     }
 }
 
-/// Ends a rollback that has begun, in the write that marks its cluster as formed or names another one.
+/// Marks a rollback in progress as done if its cluster has formed, or as failed if the record names another cluster.
 pub(super) fn concluded(record: BirthRecord) -> BirthRecord {
     let Some(progress) = record
         .rollback_progress()
@@ -148,7 +147,7 @@ pub(super) fn concluded(record: BirthRecord) -> BirthRecord {
     record.with_rollback_progress(&progress)
 }
 
-/// The rollback as the core knows it, read at `now`.
+/// Converts the rollback to the core's type. The record was read at `now`.
 pub(super) fn seen(record: &BirthRecord, now: Timestamp) -> Rollback {
     let members = |ids: Vec<HexId>| ids.into_iter().map(|id| MemberId(id.0)).collect();
     Rollback {

@@ -1,4 +1,4 @@
-//! The writes to the birth record: what each makes of which record, and what it refuses.
+//! Tests of the results and preconditions of writes to the birth record.
 
 use hyper::Response;
 use kube::client::Body;
@@ -9,7 +9,7 @@ use muster_api::values::revision::RevisionScale;
 use super::*;
 use crate::kubernetes::mock_api::{config, pair};
 
-/// The record that a change makes of one with this phase; none if it is refused.
+/// The phase after `change` is applied to a record in `phase`. `None` if the change is rejected.
 async fn after(phase: Founding, change: impl AsyncFnOnce(&BirthStore) -> Result<(), BirthFailure>) -> Option<Founding> {
     let record = BirthRecord {
         phase,
@@ -18,7 +18,7 @@ async fn after(phase: Founding, change: impl AsyncFnOnce(&BirthStore) -> Result<
     after_record(record, change).await
 }
 
-/// The same, of a whole record.
+/// Like [`after`], but starts from `record`.
 async fn after_record(
     record: BirthRecord,
     change: impl AsyncFnOnce(&BirthStore) -> Result<(), BirthFailure>,
@@ -26,7 +26,7 @@ async fn after_record(
     Some(written(record, change).await?.phase)
 }
 
-/// The whole record that a change writes.
+/// The record that `change` writes.
 async fn written(
     record: BirthRecord,
     change: impl AsyncFnOnce(&BirthStore) -> Result<(), BirthFailure>,
@@ -65,7 +65,7 @@ fn claimed(volume: Option<&str>) -> Founding {
 }
 
 #[tokio::test]
-async fn a_claim_goes_from_volume_to_volume_and_stays_the_same_claim() {
+async fn a_released_bootstrap_claim_passes_to_the_next_volume() {
     let give = async |store: &BirthStore| store.return_claim("v").await;
     assert_eq!(after(claimed(Some("v")), give).await, Some(claimed(None)));
     assert_eq!(after(claimed(Some("w")), give).await, None);
@@ -81,7 +81,7 @@ async fn a_claim_goes_from_volume_to_volume_and_stays_the_same_claim() {
 }
 
 #[tokio::test]
-async fn a_recovery_is_claimed_by_order_and_ends_if_the_quorum_is_back() {
+async fn a_recovery_needs_a_request_and_can_be_withdrawn() {
     let next = Claim {
         token: "t".into(),
         seat: 2,
@@ -109,7 +109,8 @@ async fn a_recovery_is_claimed_by_order_and_ends_if_the_quorum_is_back() {
     let withdraw = async |store: &BirthStore| store.withdraw_recovery("v").await;
     assert_eq!(after_record(record.clone(), withdraw).await, Some(before.clone()));
     let of_another = async |store: &BirthStore| store.withdraw_recovery("w").await;
-    // Beside a leader anybody may, as long as the next cluster has not begun: the claim's volume may never come back.
+    // Any agent that sees a leader may withdraw until the successor starts, because the claiming volume may never
+    // return.
     assert_eq!(after_record(record.clone(), of_another).await, Some(before.clone()));
     let begin = async |store: &BirthStore| store.begin_recovery("v").await;
     assert_eq!(after_record(record.clone(), begin).await, Some(record.phase.clone()));
@@ -128,7 +129,7 @@ async fn a_recovery_is_claimed_by_order_and_ends_if_the_quorum_is_back() {
 }
 
 #[tokio::test]
-async fn a_pod_that_is_to_get_tls_founds_no_cluster_before() {
+async fn a_pod_that_awaits_tls_does_not_bootstrap() {
     let founds = async |noted: Transport, operated: bool| {
         let record = BirthRecord {
             transport: noted,
@@ -139,12 +140,12 @@ async fn a_pod_that_is_to_get_tls_founds_no_cluster_before() {
     };
     assert!(!founds(Transport::Tls, true).await);
     assert!(founds(Transport::Plain, true).await);
-    // Nobody replaces it without an operator.
+    // Without an operator, nothing would replace the pod.
     assert!(founds(Transport::Tls, false).await);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_write_without_an_answer_is_given_up() {
+async fn a_write_without_a_response_times_out() {
     let (client, mut server) = pair();
     let store = BirthStore::new(Kubernetes::new(client, &config()));
     let mute = tokio::spawn(async move {

@@ -1,4 +1,4 @@
-//! Changes that become Events. At rest there is none, and none is repeated within [`REPEAT_AFTER`].
+//! Decides which changes become Events. There are none in steady state, and repeats are rate-limited.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,12 +11,12 @@ use muster_membership::{
 
 use super::SeatEvent;
 
-/// Time within which an Event is not repeated.
+/// The minimum interval between Events with the same reason and member. Quorum Events use [`FLAP_TIME`] instead.
 const REPEAT_AFTER: Duration = Duration::from_secs(600);
-/// Time within which a quorum that is lost once more makes no other Event; if it stays lost, it does afterwards.
+/// The minimum interval between Events for a lost quorum. A loss that outlasts the interval is reported afterwards.
 const FLAP_TIME: Duration = Duration::from_secs(60);
 
-/// The past of this seat, as far as it decides which changes are Events.
+/// The history of this seat that is needed to detect changes and suppress repeats.
 #[derive(Debug, Default)]
 pub(crate) struct EventLog {
     phase: Option<Phase>,
@@ -24,7 +24,7 @@ pub(crate) struct EventLog {
     quorum_lost: Option<Time>,
     /// True if etcd was started from its data and has not been seen to serve since.
     resumes: bool,
-    /// The Events within [`REPEAT_AFTER`], each with its time.
+    /// When each Event of the last [`REPEAT_AFTER`] was sent.
     published: BTreeMap<(Reason, Option<MemberId>), Time>,
 }
 
@@ -53,7 +53,7 @@ impl EventLog {
         match phase {
             Phase::Refused if entered => publish(true, Reason::Refused, why),
             Phase::Lost if entered => publish(true, Reason::ClusterLost, why),
-            // An agent that starts beside a seat that leaves already has no Event of it to publish.
+            // If the seat is already leaving when the agent starts, this is not a transition.
             Phase::Leaving if entered && before.is_some() => publish(false, Reason::Leaving, why),
             Phase::Voter if before == Some(Phase::Learner) => {
                 publish(false, Reason::Promoted, "caught up and was promoted to voter")
@@ -71,7 +71,7 @@ impl EventLog {
         events
     }
 
-    /// The loss of the quorum, or its return. Each follows the other, so neither repeats; not to know is no change.
+    /// The Event for a lost or restored quorum. The two alternate, so neither repeats. An unknown quorum is ignored.
     fn quorum_changed(&mut self, quorum: Quorum, why: &str, seat: Seat, now: Time) -> Option<SeatEvent> {
         if quorum == Quorum::Unknown {
             return None;
@@ -96,7 +96,7 @@ impl EventLog {
         })
     }
 
-    /// The Event of a step that was carried out; `event` is what [`event_of_step`] made of it beforehand.
+    /// The Event to send for a completed step. `event` is what [`event_of_step`] returned before the step ran.
     pub(crate) fn step_done(&mut self, step: &Action, event: Option<SeatEvent>, now: Time) -> Option<SeatEvent> {
         if let Action::Start(plan) = step {
             self.resumes = *plan == StartPlan::Resume;
@@ -122,7 +122,7 @@ pub(crate) fn event_of_step(step: &Action, observed: &Observed, why: &str) -> Op
         Action::ClaimBirth { cluster, .. } => (false, Reason::Founding, format!("bootstrapping cluster {cluster}")),
         Action::ClaimRecovery { .. } => (true, Reason::Recovering, why.to_owned()),
         Action::MarkFormed => (false, Reason::Formed, "serving; the cluster is formed".into()),
-        // Nothing was lost: the record is to name the cluster that the seats join.
+        // Nothing was lost: this write records the external cluster that the seats join.
         Action::RepublishBirth { .. } if joins_elsewhere(observed) => return None,
         Action::RepublishBirth { cluster } => (
             true,
@@ -140,7 +140,7 @@ pub(crate) fn event_of_step(step: &Action, observed: &Observed, why: &str) -> Op
             "left the cluster because its seat is not wanted".into(),
         ),
         Action::Remove { member } => return event_of_removal(*member, observed),
-        // A promotion is an Event of the seat that is promoted; the rest is routine.
+        // The promoted seat reports its own promotion. The other steps are routine.
         _ => return None,
     };
     Some(SeatEvent {
@@ -183,7 +183,7 @@ fn joins_elsewhere(observed: &Observed) -> bool {
     record.is_some_and(|birth| birth.phase == BirthPhase::Unclaimed && !birth.joins.is_empty())
 }
 
-/// The Event of a removal, by the seat of the member. A member that removes itself has one when that is done.
+/// The Event for a removal, attributed to the member's seat. A member that removes itself reports `Left` afterwards.
 fn event_of_removal(member: MemberId, observed: &Observed) -> Option<SeatEvent> {
     let own = observed.local.seen.as_ref().map(|(_, status)| status.identity.member);
     let (_, list) = observed.list.seen.as_ref()?;

@@ -1,8 +1,8 @@
-//! Events: the few changes of a seat that a person wants to know of.
+//! Kubernetes Events for the few changes of a seat that matter to an administrator.
 //!
-//! The log and the status have every sentence. An Event is for what is done or begun and cannot be
-//! seen in the status any more an hour later: joined, promoted, left, removed, set aside, refused,
-//! lost. [`log`] decides which changes are Events, [`writer`] sends them.
+//! The log and the status carry every message. Events record transitions that the status no longer shows an hour later:
+//! joined, promoted, left, removed, archived, refused, lost. [`log`] decides which changes are Events, and [`writer`]
+//! sends them.
 
 pub(crate) mod log;
 pub(crate) mod writer;
@@ -10,17 +10,16 @@ pub(crate) mod writer;
 use muster_api::Reason;
 use muster_membership::{MemberId, Seat};
 
-/// An Event to be, about a seat.
+/// An Event about a seat, before it is sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SeatEvent {
-    /// True if somebody should have a look.
+    /// Whether the type is `Warning` rather than `Normal`.
     pub(crate) warning: bool,
-    /// The word for machines.
     pub(crate) reason: Reason,
-    /// The sentence for people.
+    /// The human-readable message.
     pub(crate) note: String,
-    /// The seat that it is about.
+    /// The affected seat.
     pub(crate) seat: Seat,
-    /// The member that it is about, if not the seat's own.
+    /// The affected member, if the Event is about a removal.
     pub(crate) member: Option<MemberId>,
 }

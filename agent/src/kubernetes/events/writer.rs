@@ -1,5 +1,4 @@
-//! Writing of Events: about the EtcdCluster, or the StatefulSet where there is none. Nothing waits for
-//! them, and nothing depends on their arrival.
+//! Writes Events on the EtcdCluster, or on the StatefulSet if there is none. Delivery is asynchronous and best-effort.
 
 use std::time::Duration;
 
@@ -11,13 +10,12 @@ use tokio::sync::{mpsc, watch};
 use super::SeatEvent;
 use crate::pod::config::Config;
 
-/// Events that may wait; more are dropped.
+/// The queue's capacity. Further Events are dropped.
 const QUEUE: usize = 32;
-/// Time that the object gets which Events are about to become known; after it, they are about the pod.
+/// How long to wait until the involved object is known. After that, the Event is attached to the pod.
 const SUBJECT_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time that one attempt gets.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Attempts after the first, 0.5, 2 and 8 s after the one before; then the Event is dropped.
+/// Retries follow after 0.5 s, 2 s and 8 s. Then the Event is dropped.
 const RETRIES: usize = 3;
 
 /// Sends Events, in the background.
@@ -39,13 +37,13 @@ impl EventWriter {
             controller: "muster-agent".into(),
             instance: Some(config.pod.clone()),
         };
-        // A recorder that is kept counts a reason that repeats, and drops what the next one says.
+        // A reused recorder would merge Events with the same reason into a series, and drop the later messages.
         let recorder = move || Recorder::new(client.clone(), reporter.clone());
         tokio::spawn(write(recorder, config.clone(), subject, events));
         Self { queue }
     }
 
-    /// Queues an Event, or drops it if too many wait.
+    /// Queues an Event, or drops it if the queue is full.
     pub(crate) fn send(&self, mut event: SeatEvent) {
         event.note = crate::wording::fitted(event.note);
         if let Err(error) = self.queue.try_send(event) {
@@ -100,7 +98,7 @@ fn pod(config: &Config, name: &str) -> ObjectReference {
     }
 }
 
-/// The Event in the API's form, with the seat's pod as the object that is related to it.
+/// Converts the Event to kube's type, with the seat's pod as the related object.
 fn event(config: &Config, event: &SeatEvent) -> Event {
     let name = config.names().pod(event.seat.0);
     let related = if name == config.pod {
@@ -145,12 +143,12 @@ mod tests {
     fn writer(subject: Option<ObjectReference>) -> (EventWriter, MockApi) {
         let (client, server) = pair();
         let (keep, subject) = watch::channel(subject);
-        // The agent keeps it as long as it lives.
+        // Keep the channel open, as the agent does.
         std::mem::forget(keep);
         (EventWriter::start(client, &config(), subject), server)
     }
 
-    /// Answers the next request, and returns what was sent.
+    /// Responds to the next request, and returns its body.
     async fn answer(server: &mut MockApi, code: u16) -> serde_json::Value {
         let (request, send) = server.next_request().await.unwrap();
         assert_eq!(request.uri().path(), "/apis/events.k8s.io/v1/namespaces/ns/events");
@@ -191,7 +189,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_same_of_another_member_is_another_event() {
+    async fn events_with_the_same_reason_are_not_merged() {
         let (writer, mut server) = writer(Some(cluster()));
         for note in ["member 1", "member 2"] {
             let event = SeatEvent {
@@ -215,7 +213,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_fails_is_tried_again_and_then_dropped_and_the_next_goes_on() {
+    async fn a_failed_event_is_retried_and_then_dropped() {
         let (writer, mut server) = writer(Some(cluster()));
         writer.send(of(Reason::Joining, 0));
         writer.send(of(Reason::Promoted, 0));
@@ -226,9 +224,9 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn nobody_waits_for_an_api_server_that_does_not_answer() {
+    async fn an_unresponsive_api_server_does_not_block_the_sender() {
         let (writer, _server) = writer(Some(cluster()));
-        // Far more than the queue holds: sending is not even asynchronous.
+        // Sending never blocks, even if the queue overflows.
         for _ in 0..QUEUE * 4 {
             writer.send(of(Reason::Refused, 0));
         }

@@ -1,4 +1,4 @@
-//! The launcher with a shell in the place of etcd: starts, ends, signals, the lock, the agent that comes and goes.
+//! Tests of the launcher with a shell as etcd: starts, exits, signals, the volume lock and agent restarts.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -14,10 +14,10 @@ mod from_snapshot;
 mod leaving;
 mod without_log;
 
-/// A pod's directories, a launcher in it, and `sh` in the place of etcd.
+/// A pod's directories and its launcher, with `sh` as etcd.
 ///
-/// Scripts that go on for long end when their data directory is gone, and so with the test: whoever reads this
-/// program's output would wait for them.
+/// Long-running scripts exit when the test deletes their data directory. Otherwise they would keep the test's output
+/// open and block its reader.
 struct Pod {
     dir: tempfile::TempDir,
     signals: mpsc::UnboundedSender<SignalKind>,
@@ -25,7 +25,7 @@ struct Pod {
     readiness: watch::Receiver<Readiness>,
 }
 
-/// Commands that make a data directory one with a log.
+/// Shell commands that create a WAL in the data directory.
 const MAKE_WAL: &str = "mkdir -p $0/member/wal && printf x > $0/member/wal/0-0.wal";
 
 impl Pod {
@@ -63,12 +63,12 @@ impl Pod {
         self.dir.path().join("data")
     }
 
-    /// Has a script run; it finds the data directory in `$0`.
+    /// Runs a script, with the data directory in `$0`.
     async fn start(&self, agent: &AgentSocket, plan: u64, script: &str) {
         self.start_within(agent, plan, script, None).await;
     }
 
-    /// The same with a time in which it must have a log.
+    /// Like [`Pod::start`], with a timeout for creating the WAL.
     async fn start_within(&self, agent: &AgentSocket, plan: u64, script: &str, log_within: Option<Duration>) {
         wait(agent, |state| state.phase == LauncherPhase::AwaitingPlan).await;
         let data = self.data();
@@ -80,7 +80,7 @@ impl Pod {
         agent.launcher.send_start(order).unwrap();
     }
 
-    /// A script that does what `on_term` says when it is told to end; it is ready on return.
+    /// Starts a script that runs `on_term` on SIGTERM. Returns once the trap is set.
     async fn start_patient(&self, agent: &AgentSocket, on_term: &str) -> LauncherPhase {
         let script = format!("trap '{on_term}' TERM; {MAKE_WAL}; while [ -d $0 ]; do sleep 0.02; done");
         self.start(agent, 1, &script).await;
@@ -89,7 +89,7 @@ impl Pod {
         running.phase
     }
 
-    /// A script that has a log and runs until [`Pod::end_with`].
+    /// Starts a script that creates a WAL and runs until the test supplies an exit status.
     async fn start_until_told(&self, agent: &AgentSocket, plan: u64) {
         _ = std::fs::remove_dir_all(self.data());
         let script = format!("{MAKE_WAL}; while [ -d $0 ] && [ ! -e $0/go ]; do sleep 0.02; done; exit $(cat $0/go)");
@@ -102,14 +102,14 @@ impl Pod {
         self.has_log().await;
     }
 
-    /// Waits until the script has made its log.
+    /// Waits until the script has created its WAL.
     async fn has_log(&self) {
         while !wal::has_wal(&self.data()).unwrap() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
 
-    /// Has that script end with this status.
+    /// Makes the waiting script exit with `status`.
     fn end_with(&self, status: &str) {
         let new = self.data().with_file_name("go");
         std::fs::write(&new, status).unwrap();
@@ -137,20 +137,20 @@ async fn within<F: Future>(what: &str, future: F) -> F::Output {
 }
 
 #[tokio::test]
-async fn once_there_is_a_log_the_container_ends_with_etcds_status() {
+async fn with_a_wal_the_container_exits_with_etcds_status() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start(&agent, 5, &format!("{MAKE_WAL}; echo panic >&2; exit 7"))
         .await;
     assert_eq!(pod.status().await, 7);
-    // The agent knew before the launcher ended.
+    // The launcher reported the exit before it exited itself.
     let exit = agent.launcher.state().last_exit.unwrap();
     assert_eq!((exit.plan, exit.code, exit.had_wal), (5, Some(7), true));
     assert_eq!(exit.stderr, ["panic"]);
 }
 
 #[tokio::test]
-async fn an_etcd_that_a_signal_ends_is_reported_as_a_shell_would() {
+async fn death_by_signal_is_reported_as_in_a_shell() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start(&agent, 1, &format!("{MAKE_WAL}; kill -9 $$")).await;
@@ -174,7 +174,7 @@ async fn an_etcd_that_cannot_be_run_is_reported_with_the_reason() {
 }
 
 #[tokio::test]
-async fn signals_are_passed_on_and_etcds_answer_is_the_containers() {
+async fn signals_are_forwarded_and_etcds_exit_status_is_returned() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_patient(&agent, "exit 3").await;
@@ -184,7 +184,7 @@ async fn signals_are_passed_on_and_etcds_answer_is_the_containers() {
 
 /// etcd stops cleanly, and then sends itself the signal that it caught.
 #[tokio::test]
-async fn an_etcd_that_ends_as_it_was_told_is_no_failure() {
+async fn a_clean_shutdown_exits_with_zero() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_patient(&agent, "trap - TERM; kill -TERM $$").await;
@@ -194,7 +194,7 @@ async fn an_etcd_that_ends_as_it_was_told_is_no_failure() {
 }
 
 #[tokio::test]
-async fn an_etcd_that_is_killed_while_it_ends_is_a_failure() {
+async fn a_kill_during_shutdown_is_a_failure() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_patient(&agent, "kill -KILL $$").await;
@@ -203,7 +203,7 @@ async fn an_etcd_that_is_killed_while_it_ends_is_a_failure() {
 }
 
 #[tokio::test]
-async fn an_etcd_without_a_log_that_was_told_to_end_is_not_started_again() {
+async fn etcd_without_a_wal_is_not_restarted_after_sigterm() {
     let pod = Pod::new();
     let agent = pod.agent();
     let ready = pod.data().with_file_name("ready");
@@ -218,7 +218,7 @@ async fn an_etcd_without_a_log_that_was_told_to_end_is_not_started_again() {
 }
 
 #[tokio::test]
-async fn while_it_waits_a_signal_ends_it_at_once() {
+async fn an_idle_launcher_exits_on_sigterm() {
     for with_agent in [false, true] {
         let pod = Pod::new();
         let agent = with_agent.then(|| pod.agent());
@@ -231,7 +231,7 @@ async fn while_it_waits_a_signal_ends_it_at_once() {
 }
 
 #[tokio::test]
-async fn what_is_no_request_to_end_does_not_end_it() {
+async fn an_idle_launcher_ignores_sighup() {
     let pod = Pod::new();
     pod.signals.send(SignalKind::hangup()).unwrap();
     let agent = pod.agent();
@@ -239,7 +239,7 @@ async fn what_is_no_request_to_end_does_not_end_it() {
 }
 
 #[tokio::test]
-async fn on_the_agents_order_etcd_ends_and_that_is_no_failure() {
+async fn a_stop_order_exits_with_zero() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_patient(&agent, "exit 3").await;
@@ -249,7 +249,7 @@ async fn on_the_agents_order_etcd_ends_and_that_is_no_failure() {
 }
 
 #[tokio::test]
-async fn an_etcd_that_ends_because_its_member_left_does_not_end_the_container() {
+async fn the_container_keeps_running_after_the_member_leaves() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_until_told(&agent, 1).await;
@@ -258,14 +258,14 @@ async fn an_etcd_that_ends_because_its_member_left_does_not_end_the_container() 
     wait(&agent, |state| state.phase == LauncherPhase::AwaitingPlan).await;
     assert_eq!(agent.launcher.state().last_exit.unwrap().code, Some(0));
 
-    // That held for this etcd only.
+    // `Leaving` applied only to the first run.
     pod.start_until_told(&agent, 2).await;
     pod.end_with("0");
     assert_eq!(pod.status().await, 0);
 }
 
 #[tokio::test]
-async fn an_etcd_that_fails_while_its_member_leaves_ends_the_container() {
+async fn the_container_exits_if_etcd_fails_while_leaving() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_until_told(&agent, 1).await;
@@ -282,13 +282,13 @@ async fn an_etcd_that_ignores_the_order_is_killed() {
     tokio::time::pause();
     let ordered = Instant::now();
     agent.launcher.send_stop().unwrap();
-    // In a clock that jumps to what is due next.
+    // The paused clock advances to the next timer.
     assert_eq!(pod.launcher.await.unwrap().unwrap(), 0);
     assert!(ordered.elapsed() >= STOP_PATIENCE);
 }
 
 #[tokio::test]
-async fn an_etcd_that_does_not_end_at_a_signal_is_killed() {
+async fn an_etcd_that_ignores_sigterm_is_killed() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_patient(&agent, "").await;
@@ -300,7 +300,7 @@ async fn an_etcd_that_does_not_end_at_a_signal_is_killed() {
 }
 
 #[tokio::test]
-async fn an_order_to_stop_ends_a_launcher_that_runs_nothing() {
+async fn an_idle_launcher_exits_on_a_stop_order() {
     let pod = Pod::new();
     let agent = pod.agent();
     wait(&agent, |state| state.connected).await;
@@ -309,7 +309,7 @@ async fn an_order_to_stop_ends_a_launcher_that_runs_nothing() {
 }
 
 #[tokio::test]
-async fn nothing_runs_until_the_other_process_leaves_the_volume() {
+async fn nothing_runs_until_the_volume_lock_is_released() {
     let dir = tempfile::tempdir().unwrap();
     let other = VolumeLock::try_acquire(dir.path()).unwrap().unwrap();
     let pod = Pod::launch(dir, "sh");
@@ -328,7 +328,7 @@ async fn nothing_runs_until_the_other_process_leaves_the_volume() {
 }
 
 #[tokio::test]
-async fn a_volume_that_cannot_be_locked_is_said_with_the_reason() {
+async fn a_lock_failure_is_reported_with_its_cause() {
     let dir = tempfile::tempdir().unwrap();
     std::fs::create_dir(dir.path().join("lock")).unwrap();
     let pod = Pod::launch(dir, "sh");
@@ -343,7 +343,7 @@ async fn a_volume_that_cannot_be_locked_is_said_with_the_reason() {
 }
 
 #[tokio::test]
-async fn etcd_outlives_the_agent_and_the_next_one_hears_of_it() {
+async fn etcd_survives_an_agent_restart() {
     let pod = Pod::new();
     let agent = pod.agent();
     let running = pod.start_patient(&agent, "exit 3").await;
@@ -357,7 +357,7 @@ async fn etcd_outlives_the_agent_and_the_next_one_hears_of_it() {
 }
 
 #[tokio::test]
-async fn an_exit_that_no_agent_heard_of_is_reported_to_the_next_one() {
+async fn an_unacknowledged_exit_is_reported_to_the_next_agent() {
     let pod = Pod::new();
     let agent = pod.agent();
     std::fs::create_dir(pod.data()).unwrap();
@@ -369,7 +369,7 @@ async fn an_exit_that_no_agent_heard_of_is_reported_to_the_next_one() {
     };
     drop(agent);
     std::fs::write(pod.data().join("go"), "").unwrap();
-    // The launcher knows that etcd has ended once it has collected it.
+    // Wait until the launcher has reaped etcd.
     while Path::new("/proc").join(pid.to_string()).exists() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
@@ -393,7 +393,7 @@ async fn a_missing_agent_does_not_keep_a_dead_etcds_container_alive() {
 
 const SOCKET_FOR_PROCESS: &str = "MUSTER_TEST_DIR";
 
-/// Not a test: what [`a_real_process_passes_on_a_real_signal`] runs.
+/// Not a test: the launcher process that the next test spawns.
 #[test]
 #[ignore = "runs in a process of its own, for another test"]
 fn as_a_process() {
@@ -415,7 +415,7 @@ fn as_a_process() {
 }
 
 #[tokio::test]
-async fn a_real_process_passes_on_a_real_signal_and_no_settings_for_etcd() {
+async fn a_real_process_forwards_signals_and_filters_the_environment() {
     let dir = tempfile::tempdir().unwrap();
     let agent = listen(&dir.path().join("agent.sock")).unwrap();
     let launcher = tokio::process::Command::new(std::env::current_exe().unwrap())

@@ -1,4 +1,4 @@
-//! The agent's end of the socket, with launchers and hooks that only speak the protocol.
+//! Tests of the socket server, with fake launchers and hooks.
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -8,7 +8,7 @@ use tokio::io::AsyncWriteExt;
 
 use super::*;
 
-/// A launcher, as far as the server can tell.
+/// A client that only implements the protocol.
 struct FakeLauncher {
     lines: Lines,
     to: OwnedWriteHalf,
@@ -75,7 +75,7 @@ fn exit(plan: u64) -> Exit {
 }
 
 #[tokio::test]
-async fn before_any_launcher_spoke_nothing_is_known_and_nothing_can_be_sent() {
+async fn without_a_launcher_the_phase_is_unknown_and_sending_fails() {
     let (_dir, path) = socket();
     let server = listen(&path).unwrap();
     assert_eq!(server.launcher.state().phase, LauncherPhase::Unknown);
@@ -87,7 +87,7 @@ async fn before_any_launcher_spoke_nothing_is_known_and_nothing_can_be_sent() {
 }
 
 #[tokio::test]
-async fn a_start_is_followed_to_its_end() {
+async fn the_phase_is_tracked_from_start_to_exit() {
     let (_dir, path) = socket();
     let server = listen(&path).unwrap();
     let mut launcher = FakeLauncher::hello(&path, 5, Activity::Idle).await;
@@ -135,7 +135,7 @@ async fn without_the_lock_no_plan_is_awaited() {
 }
 
 #[tokio::test]
-async fn a_lost_launcher_is_remembered_and_the_same_one_recognised() {
+async fn the_state_survives_a_reconnect() {
     let (_dir, path) = socket();
     let server = listen(&path).unwrap();
     let running = Activity::Running { pid: 3, plan: 2 };
@@ -155,7 +155,7 @@ async fn a_lost_launcher_is_remembered_and_the_same_one_recognised() {
 }
 
 #[tokio::test]
-async fn a_new_launcher_takes_the_place_of_one_that_lingers() {
+async fn a_new_launcher_replaces_a_lingering_one() {
     let (_dir, path) = socket();
     let server = listen(&path).unwrap();
     let mut old = FakeLauncher::hello(&path, 5, Activity::Running { pid: 3, plan: 2 }).await;
@@ -163,7 +163,7 @@ async fn a_new_launcher_takes_the_place_of_one_that_lingers() {
     let mut new = FakeLauncher::hello(&path, 6, Activity::Idle).await;
     state(&server, |state| state.launch_id == Some(LaunchId(HexId(6)))).await;
 
-    // What the old one says does not count any more, and its end is not the new one's.
+    // The old launcher's messages are ignored, and its disconnect does not affect the new launcher.
     old.say(ToAgent::Started { pid: 4, plan: 4 }).await;
     assert_eq!(old.hear().await, None);
     server.launcher.send_stop().unwrap();
@@ -174,7 +174,7 @@ async fn a_new_launcher_takes_the_place_of_one_that_lingers() {
 }
 
 #[tokio::test]
-async fn a_dead_agents_socket_is_replaced_and_strangers_are_kept_out() {
+async fn a_stale_socket_is_replaced_with_restricted_permissions() {
     let (_dir, path) = socket();
     drop(std::os::unix::net::UnixListener::bind(&path).unwrap());
     assert!(path.exists());
@@ -185,7 +185,7 @@ async fn a_dead_agents_socket_is_replaced_and_strangers_are_kept_out() {
 }
 
 #[tokio::test]
-async fn a_file_that_is_no_socket_is_not_removed() {
+async fn a_regular_file_at_the_socket_path_is_kept() {
     let (_dir, path) = socket();
     fs::File::create(&path).unwrap().write_all(b"precious").unwrap();
     assert!(listen(&path).is_err());
@@ -193,7 +193,7 @@ async fn a_file_that_is_no_socket_is_not_removed() {
 }
 
 #[tokio::test]
-async fn nonsense_is_skipped_and_what_follows_is_heard() {
+async fn invalid_lines_are_skipped() {
     let (_dir, path) = socket();
     let server = listen(&path).unwrap();
     let mut launcher = FakeLauncher::connect(&path).await;
@@ -217,7 +217,7 @@ async fn nonsense_is_skipped_and_what_follows_is_heard() {
 }
 
 #[tokio::test]
-async fn a_line_without_an_end_fills_no_memory_and_keeps_nobody_out() {
+async fn an_endless_line_closes_only_its_own_connection() {
     let (_dir, path) = socket();
     let server = listen(&path).unwrap();
     let mut endless = FakeLauncher::connect(&path).await;
@@ -235,7 +235,7 @@ async fn a_line_without_an_end_fills_no_memory_and_keeps_nobody_out() {
 }
 
 #[tokio::test]
-async fn a_message_with_an_unknown_key_is_heard() {
+async fn unknown_keys_in_a_message_are_ignored() {
     let (_dir, path) = socket();
     let server = listen(&path).unwrap();
     let mut launcher = FakeLauncher::connect(&path).await;
@@ -253,7 +253,7 @@ async fn a_message_with_an_unknown_key_is_heard() {
 }
 
 #[tokio::test]
-async fn the_end_of_the_server_ends_its_connections() {
+async fn dropping_the_server_closes_its_connections() {
     let (_dir, path) = socket();
     let server = listen(&path).unwrap();
     let mut launcher = FakeLauncher::hello(&path, 5, Activity::Idle).await;
@@ -263,7 +263,7 @@ async fn the_end_of_the_server_ends_its_connections() {
 }
 
 #[tokio::test]
-async fn a_hook_hears_how_it_goes_and_its_end_is_noticed() {
+async fn a_hook_receives_progress_and_its_disconnect_is_detected() {
     let (_dir, path) = socket();
     let mut server = listen(&path).unwrap();
     let mut hook = FakeLauncher::connect(&path).await;
@@ -293,7 +293,7 @@ async fn a_hook_hears_how_it_goes_and_its_end_is_noticed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_waiting_hook_hears_signs_of_life() {
+async fn a_waiting_hook_receives_heartbeats() {
     let (_dir, path) = socket();
     let mut server = listen(&path).unwrap();
     let mut hook = FakeLauncher::connect(&path).await;

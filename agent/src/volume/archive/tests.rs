@@ -1,13 +1,12 @@
-//! Archives: crashes after each step, names, pruning, logs without a commit.
+//! Tests of archiving: crashes after each step, names, pruning, and WALs without a commit.
 
 use super::*;
 use crate::volume::Home;
 
 const MEMBER: u64 = 0x3d53_2b27_e28a_c091;
-/// Bytes of the fixture's first three records: checksum, metadata, the snapshot of nothing.
+/// The size of the fixture's first three records: checksum, metadata and the empty snapshot.
 const LOG_WITHOUT_COMMIT: usize = 80;
 
-/// The volume of a member: joined, with a log.
 const NEVER_FULL: MinFree = MinFree { percent: 0, bytes: 0 };
 
 fn home() -> Home {
@@ -58,7 +57,7 @@ fn reopen(root: &Path) -> Volume {
     Volume::open(root, "c1-2", &home(), [9; 16]).unwrap()
 }
 
-/// Checks that the archiving is complete, by whichever way.
+/// Checks that archiving has completed.
 fn assert_archived(root: &Path, volume: &Volume) {
     let archived = root.join("archive/1-removed-member");
     assert_eq!(
@@ -66,7 +65,7 @@ fn assert_archived(root: &Path, volume: &Volume) {
         "first"
     );
     assert!(!root.join("data").exists());
-    // The next learner of the seat gets more time than the last one.
+    // `join_attempts` is kept, so that the seat's next learner gets more time.
     let new = VolumeIdentity {
         join_attempts: 2,
         ..VolumeIdentity::new(uuid_v4([2; 16]), "c1-2", Some(home()))
@@ -76,7 +75,7 @@ fn assert_archived(root: &Path, volume: &Volume) {
 }
 
 #[test]
-fn the_data_lies_beside_with_a_line_that_says_why_and_the_volume_is_new() {
+fn archiving_moves_the_data_records_why_and_resets_the_identity() {
     let root = tempfile::tempdir().unwrap();
     let mut volume = member(root.path());
     let place = volume.archive(removed()).unwrap().unwrap();
@@ -119,7 +118,7 @@ fn a_crash_after_any_step_is_finished_by_opening_the_volume() {
 }
 
 #[test]
-fn an_archiving_that_failed_is_finished_by_asking_again() {
+fn a_retry_completes_failed_archiving() {
     let root = tempfile::tempdir().unwrap();
     let mut volume = member(root.path());
     // A file where the directory of archives should be.
@@ -145,7 +144,7 @@ fn without_data_the_volume_is_new_and_no_archive_appears() {
 }
 
 #[test]
-fn the_new_volume_remembers_that_corrupt_data_was_set_aside_and_what_served_last() {
+fn the_new_identity_records_discarded_corrupt_data_and_keeps_last_good() {
     let root = tempfile::tempdir().unwrap();
     let mut volume = member(root.path());
     let good = crate::volume::LastGood {
@@ -167,7 +166,7 @@ fn the_new_volume_remembers_that_corrupt_data_was_set_aside_and_what_served_last
 }
 
 #[test]
-fn archives_are_numbered_on_and_only_the_newest_outlives_pruning() {
+fn archives_are_numbered_in_order_and_pruning_keeps_the_newest() {
     let root = tempfile::tempdir().unwrap();
     let mut volume = member(root.path());
     for content in ["first", "second", "third"] {
@@ -195,7 +194,7 @@ fn the_tenth_archive_is_newer_than_the_ninth() {
 }
 
 #[test]
-fn a_nearly_full_disk_takes_the_newest_too_and_a_large_one_with_room_does_not() {
+fn the_newest_archive_is_pruned_only_below_both_thresholds() {
     let root = tempfile::tempdir().unwrap();
     let mut volume = member(root.path());
     volume.archive(removed()).unwrap();
@@ -237,7 +236,7 @@ fn a_reason_makes_a_plain_file_name() {
 }
 
 #[test]
-fn a_founder_whose_log_was_cut_short_stays_who_it_is() {
+fn a_founder_keeps_its_identity_when_a_wal_without_a_commit_is_archived() {
     const LOG: &[u8] = include_bytes!("../../../../tests/corpus/wal/etcd-3.5.21-first.wal");
     let root = tempfile::tempdir().unwrap();
     let mut volume = reopen(root.path());
@@ -259,7 +258,7 @@ fn a_founder_whose_log_was_cut_short_stays_who_it_is() {
     assert!(!root.path().join("data").exists());
     assert!(!volume.is_unborn().unwrap());
 
-    // Start after start may fail so early: one such log is kept, and no other archive is touched.
+    // After repeated early failures, one such WAL is kept and other archives are untouched.
     for _ in 0..3 {
         fs::create_dir_all(&wal).unwrap();
         fs::write(wal.join("0-0.wal"), &LOG[..LOG_WITHOUT_COMMIT]).unwrap();
@@ -273,7 +272,7 @@ fn a_founder_whose_log_was_cut_short_stays_who_it_is() {
     let left = list(root.path()).unwrap().into_iter().map(|archive| archive.name);
     assert_eq!(left.collect::<Vec<_>>(), ["1-removed-member", "4-unborn"]);
 
-    // With a commit, or once a log was noted, it is a member's data like any other.
+    // A WAL is ordinary member data if it has a commit or `wal_seen` is set.
     fs::create_dir_all(&wal).unwrap();
     fs::write(wal.join("0-0.wal"), LOG).unwrap();
     assert!(!volume.is_unborn().unwrap());
@@ -282,7 +281,7 @@ fn a_founder_whose_log_was_cut_short_stays_who_it_is() {
     assert!(!volume.is_unborn().unwrap());
 }
 
-/// An archive with that many bytes.
+/// Creates an archive of the given size.
 fn put_archive(root: &Path, name: &str, bytes: usize) {
     let folder = root.join("archive").join(name).join("data/member/snap");
     fs::create_dir_all(&folder).unwrap();
@@ -290,19 +289,19 @@ fn put_archive(root: &Path, name: &str, bytes: usize) {
 }
 
 #[test]
-fn a_joiner_without_room_deletes_older_archives_and_never_the_last_copy() {
+fn freeing_space_deletes_older_archives_but_never_the_last_copy() {
     let root = tempfile::tempdir().unwrap();
     let root = root.path();
     for name in ["1-removed", "2-leftovers", "3-corrupt", "4-lost-wal"] {
         put_archive(root, name, 1_000);
     }
-    // A disk of that many bytes with nothing on it but the archives.
+    // A disk of `size` bytes that contains only the archives.
     let disk = |size: u64| move |root: &Path| Ok(size.saturating_sub(bytes(&archives(root))?));
     assert!(make_room(root, 0, disk(5_500)).unwrap().is_empty());
-    // What is no copy of a member's data goes first, and no more than is needed.
+    // Incomplete data is deleted first, and only as much as needed.
     assert_eq!(make_room(root, 0, disk(4_500)).unwrap(), ["2-leftovers"]);
     assert_eq!(make_room(root, 0, disk(3_500)).unwrap(), ["1-removed"]);
-    // The newest, and the newest copy, stay however full the disk is.
+    // The newest archive and the newest complete copy are kept even on a full disk.
     assert!(make_room(root, 0, disk(0)).unwrap().is_empty());
     let left = || {
         list(root)
@@ -315,7 +314,7 @@ fn a_joiner_without_room_deletes_older_archives_and_never_the_last_copy() {
 }
 
 #[test]
-fn the_room_is_that_of_the_database_to_come_and_what_a_learner_received_is_in_nobodys_way() {
+fn space_is_freed_for_the_incoming_database_starting_with_learner_data() {
     let root = tempfile::tempdir().unwrap();
     let root = root.path();
     for name in ["1-removed", "2-corrupt", "3-learner"] {
@@ -329,7 +328,7 @@ fn the_room_is_that_of_the_database_to_come_and_what_a_learner_received_is_in_no
 }
 
 #[test]
-fn a_seat_that_goes_and_comes_back_keeps_room_for_the_database() {
+fn repeated_rejoins_leave_free_space_for_the_database() {
     let root = tempfile::tempdir().unwrap();
     let mut volume = member(root.path());
     let disk = |root: &Path| Ok(3_500_u64.saturating_sub(bytes(root)?));

@@ -1,4 +1,4 @@
-//! The identity file: durability, unknown keys, defects, volumes of other seats.
+//! Tests of the identity file: durability, unknown keys, corruption, and volumes of other seats.
 
 use std::mem::take;
 
@@ -41,7 +41,7 @@ fn a_volume_of_an_earlier_build_is_opened_and_stays_without_a_home_until_it_is_c
 }
 
 #[test]
-fn half_a_home_is_refused_and_stays_as_it_is() {
+fn an_identity_with_only_namespace_or_cluster_is_refused_and_unchanged() {
     for half in [
         r#""namespace": "a""#,
         r#""cluster": "c1""#,
@@ -65,7 +65,7 @@ fn data_without_an_identity_has_no_home_until_it_is_confirmed() {
 }
 
 #[test]
-fn a_volume_with_files_of_somebody_else_is_refused_and_stays_as_it_is() {
+fn a_volume_with_foreign_files_is_refused_and_unchanged() {
     let root = tempfile::tempdir().unwrap();
     for name in ["base", "global", "PG_VERSION", "pg_wal", "lost+found", ".snapshot"] {
         fs::create_dir(root.path().join(name)).unwrap();
@@ -93,7 +93,7 @@ fn a_folder_named_data_is_etcds_only_with_etcds_data_in_it() {
         sentence.contains("files that do not belong to etcd: data/PG_VERSION, data/base."),
         "{sentence}"
     );
-    // Not even beside the names that a volume of etcd has at its root.
+    // Names that are allowed at the volume's root are not allowed in `data`.
     let sentence = holds(&["data/data/1", "data/archive/2"]).unwrap_err();
     assert!(sentence.contains("data/archive, data/data"), "{sentence}");
     assert!(holds(&["data"]).is_err());
@@ -143,7 +143,7 @@ fn everything_survives_on_the_disk_with_ids_that_json_tools_do_not_round() {
     assert_eq!(open(root.path()).unwrap().identity(), volume.identity());
 }
 
-/// An identity with every note, and in each of them, and beside them, what a newer version may add.
+/// An identity with unknown keys from a newer version, both at the top level and in nested objects.
 fn of_a_newer_version() -> Value {
     serde_json::json!({
         "volume": "v", "pod": "c1-0", "namespace": "a", "cluster": "c1", "walSeen": false, "discardedCorrupt": false,
@@ -160,7 +160,7 @@ fn written(root: &Path) -> Value {
 }
 
 #[test]
-fn what_a_newer_version_wrote_is_kept_inside_the_notes_too() {
+fn unknown_keys_are_kept_in_nested_objects_too() {
     let root = tempfile::tempdir().unwrap();
     let mut expected = of_a_newer_version();
     fs::write(path(root.path()), expected.to_string()).unwrap();
@@ -173,7 +173,7 @@ fn what_a_newer_version_wrote_is_kept_inside_the_notes_too() {
 }
 
 #[test]
-fn what_a_newer_version_added_to_a_note_goes_with_the_note() {
+fn unknown_keys_are_dropped_when_their_object_changes() {
     let root = tempfile::tempdir().unwrap();
     let mut expected = of_a_newer_version();
     fs::write(path(root.path()), expected.to_string()).unwrap();
@@ -191,7 +191,7 @@ fn what_a_newer_version_added_to_a_note_goes_with_the_note() {
 }
 
 #[test]
-fn an_unreadable_identity_is_an_error_with_a_way_out_and_stays_as_it_is() {
+fn an_invalid_identity_is_unchanged_and_the_error_suggests_a_fix() {
     for text in ["", "{", "[]", r#"{"volume": "v"}"#, "\0\0\0"] {
         let root = tempfile::tempdir().unwrap();
         fs::write(path(root.path()), text).unwrap();
@@ -217,10 +217,10 @@ fn another_seats_volume_is_refused() {
 }
 
 #[test]
-fn memory_never_says_what_the_disk_does_not() {
+fn a_failed_write_leaves_the_identity_in_memory_unchanged() {
     let root = tempfile::tempdir().unwrap();
     let mut volume = open(root.path()).unwrap();
-    // A directory in the place of the temporary file: writing fails, for root too.
+    // A directory at the temporary file's path makes the write fail, even for root.
     fs::create_dir(root.path().join("identity.tmp")).unwrap();
     let error = volume
         .update(|identity| identity.wal_seen = true)
@@ -235,7 +235,7 @@ fn memory_never_says_what_the_disk_does_not() {
 }
 
 #[test]
-fn a_temporary_file_of_a_crash_is_no_obstacle() {
+fn a_leftover_temporary_file_is_overwritten() {
     let root = tempfile::tempdir().unwrap();
     let mut volume = open(root.path()).unwrap();
     fs::write(root.path().join("identity.tmp"), "half a").unwrap();
@@ -252,7 +252,7 @@ fn no_change_writes_nothing() {
 }
 
 #[test]
-fn a_volume_that_cannot_be_written_is_found_out_before_something_must_be_noted() {
+fn rewrite_detects_an_unwritable_volume() {
     let root = tempfile::tempdir().unwrap();
     let volume = Volume::open(root.path(), "c-0", &home("a"), [7; 16]).unwrap();
     volume.rewrite().unwrap();
@@ -262,7 +262,7 @@ fn a_volume_that_cannot_be_written_is_found_out_before_something_must_be_noted()
 }
 
 #[test]
-fn a_volume_that_gives_its_claim_back_gets_another_name_once() {
+fn a_volume_that_releases_its_bootstrap_claim_is_renamed_once() {
     let root = tempfile::tempdir().unwrap();
     let claimed = open(root.path()).unwrap().identity().volume.clone();
     for next in ["w", "x"] {
@@ -280,7 +280,7 @@ fn a_volume_that_gives_its_claim_back_gets_another_name_once() {
 }
 
 #[test]
-fn data_is_set_aside_nowhere_but_below_the_archive() {
+fn a_pending_archive_cannot_point_outside_the_archive_directory() {
     let outside = tempfile::tempdir().unwrap();
     let absolute = outside.path().join("taken").display().to_string();
     for directory in ["../elsewhere", "..", ".", "", "a/b", "a/", "/", &absolute] {
@@ -308,7 +308,7 @@ fn a_damaged_identity_is_read_or_left_alone() {
         fs::write(path(root.path()), text).unwrap();
         match open(root.path()) {
             Ok(mut volume) => {
-                // What was read is written, and read again as the same. Of unknown keys, the last digit of a long fraction may
+                // The identity survives a round trip. Unknown values are not compared, because a float's last digit may
                 // change.
                 volume
                     .update(|identity| identity.wal_seen = !identity.wal_seen)

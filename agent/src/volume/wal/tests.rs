@@ -1,4 +1,4 @@
-//! The log's identity, from segments that etcd wrote and from damaged ones.
+//! Tests of WAL parsing, with real and corrupted segments.
 
 use super::*;
 use proptest::prelude::*;
@@ -7,7 +7,7 @@ const V35: &[u8] = include_bytes!("../../../../tests/corpus/wal/etcd-3.5.21-firs
 const V35_SECOND: &[u8] = include_bytes!("../../../../tests/corpus/wal/etcd-3.5.21-second.wal");
 const V36: &[u8] = include_bytes!("../../../../tests/corpus/wal/etcd-3.6.16-first.wal");
 
-/// The identity that the etcd had which wrote the fixture.
+/// The IDs reported by the etcd that wrote the fixture.
 const SAID_BY_V35: Metadata = Metadata {
     node_id: 4_418_923_109_685_051_537,
     cluster_id: 1_914_781_169_647_630_347,
@@ -41,18 +41,18 @@ fn a_later_segment_continues_the_checksum_and_names_the_same_member() {
 }
 
 #[test]
-fn a_directory_without_segments_has_no_log() {
+fn a_directory_without_segments_has_no_wal() {
     let empty = tempfile::tempdir().unwrap();
     assert!(!has_wal(empty.path()).unwrap());
     assert_eq!(read_metadata(empty.path()).unwrap(), None);
-    // What a failed join leaves, and the segment that etcd prepares.
+    // Leftovers of a failed join, and etcd's preallocated segment.
     let leftovers = data(&[("0.tmp", V35), ("0-0.wal.broken", V35)]);
     assert!(!has_wal(leftovers.path()).unwrap());
     assert_eq!(read_metadata(leftovers.path()).unwrap(), None);
 }
 
 #[test]
-fn any_wal_file_is_a_log_even_an_empty_one() {
+fn even_an_empty_segment_counts_as_a_wal() {
     let data = data(&[("0000000000000000-0000000000000000.wal", b"")]);
     assert!(has_wal(data.path()).unwrap());
     let error = read_metadata(data.path()).unwrap_err().to_string();
@@ -89,13 +89,13 @@ fn a_segment_of_the_full_size_is_read_by_its_head_only() {
 }
 
 #[test]
-fn zeros_are_a_log_that_ends_too_early() {
+fn a_segment_of_zeros_is_truncated() {
     assert_eq!(parse_segment(&[0; 4096]), Err(Malformed::Short));
     assert_eq!(parse_segment(&[]), Err(Malformed::Short));
 }
 
 #[test]
-fn ids_of_zero_are_not_believed() {
+fn zero_ids_are_rejected() {
     let crc = crc32c(0, &[]);
     let mut segment = vec![4, 0, 0, 0, 0, 0, 0, 0x84, 8, 4, 16, 0, 0, 0, 0, 0];
     segment.extend([4, 0, 0, 0, 0, 0, 0, 0x84, 8, 1, 16, crc as u8, 0, 0, 0, 0]);
@@ -110,7 +110,7 @@ fn the_checksum_is_castagnolis() {
 }
 
 #[test]
-fn no_damage_makes_another_member_of_a_log() {
+fn corruption_never_yields_other_ids() {
     muster_test_corpus::feed("wal", |segment| {
         if let Ok(read) = parse_segment(segment) {
             prop_assert!([SAID_BY_V35, SAID_BY_V36].contains(&read), "{read:?}");
@@ -121,9 +121,9 @@ fn no_damage_makes_another_member_of_a_log() {
 }
 
 proptest! {
-    /// The identity, its checksum and what frames them are the first 56 bytes.
+    /// The first 56 bytes contain the metadata, its checksum and their framing.
     #[test]
-    fn a_flipped_bit_never_makes_another_member_of_it(byte in 0_usize..56, bit in 0_u8..8) {
+    fn a_flipped_bit_never_yields_other_ids(byte in 0_usize..56, bit in 0_u8..8) {
         for (good, said) in [(V35, SAID_BY_V35), (V35_SECOND, SAID_BY_V35), (V36, SAID_BY_V36)] {
             let mut bad = good.to_vec();
             bad[byte] ^= 1_u8 << bit;
@@ -134,7 +134,7 @@ proptest! {
     }
 
     #[test]
-    fn a_segment_cut_short_is_read_whole_or_not_at_all(length in 0..V35.len()) {
+    fn a_truncated_segment_yields_the_right_ids_or_an_error(length in 0..V35.len()) {
         match parse_segment(&V35[..length]) {
             Ok(read) => prop_assert_eq!(read, SAID_BY_V35),
             Err(why) => prop_assert_eq!(why, Malformed::Short),
@@ -152,9 +152,9 @@ fn first_records(log: &[u8], count: usize) -> usize {
 }
 
 #[test]
-fn a_log_without_a_commit_is_unborn_and_any_other_is_not() {
+fn only_a_wal_without_a_commit_is_unborn() {
     for log in [V35, V36] {
-        // Checksum, metadata, and the snapshot of nothing: what etcd makes the log with.
+        // etcd creates a WAL with three records: checksum, metadata and an empty snapshot.
         let mut made = log[..first_records(log, 3)].to_vec();
         assert!(is_unborn(data(&[("0-0.wal", &made)]).path()).unwrap());
         made.extend([0; 4096]);
@@ -166,7 +166,7 @@ fn a_log_without_a_commit_is_unborn_and_any_other_is_not() {
 }
 
 #[test]
-fn a_log_that_is_torn_is_not_called_unborn() {
+fn a_torn_wal_is_not_unborn() {
     // The last two bytes of the third record's frame are padding.
     for length in first_records(V35, 2) + 1..first_records(V35, 3) - 2 {
         assert!(!is_unborn(data(&[("0-0.wal", &V35[..length])]).path()).unwrap());
@@ -174,7 +174,7 @@ fn a_log_that_is_torn_is_not_called_unborn() {
 }
 
 #[test]
-fn a_log_that_cannot_be_read_is_not_taken_for_any_kind() {
+fn an_unreadable_wal_is_an_error() {
     let volume = tempfile::tempdir().unwrap();
     std::fs::create_dir_all(volume.path().join("member/wal/0-0.wal")).unwrap();
     assert!(matches!(is_unborn(volume.path()), Err(VolumeError::Io { .. })));
@@ -190,7 +190,7 @@ fn a_membership_change_is_found_only_after_the_index() {
 }
 
 #[test]
-fn a_log_that_lacks_entries_after_the_index_may_have_had_a_change() {
+fn a_wal_that_lacks_entries_after_the_index_may_have_had_a_change() {
     let purged = data(&[("1-45.wal", V35_SECOND)]);
     assert!(changes_membership_after(purged.path(), 0x44).unwrap());
     assert!(!changes_membership_after(purged.path(), 0x45).unwrap());

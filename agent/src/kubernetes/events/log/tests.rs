@@ -1,4 +1,4 @@
-//! Changes of a seat that become Events, and routine that does not.
+//! Tests of which changes become Events.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use super::*;
 
 const CLUSTER: ClusterId = ClusterId(1);
 
-/// Seat 0 of three that are wanted; seats 0 to 3 have members 10 to 13, of which 12 learns.
+/// Seat 0's view, with 3 wanted seats. Seats 0 to 3 have the members 10 to 13, and member 12 is a learner.
 fn seen() -> Observed {
     let members: BTreeMap<_, _> = (0..4)
         .map(|seat| {
@@ -56,14 +56,14 @@ fn removal(member: u64) -> Option<(&'static str, Seat)> {
     event_of_step(&step, &seen(), "why").map(|event| (event.reason.name(), event.seat))
 }
 
-/// The reasons of the Events after one more look.
+/// Observes a state, and returns the reasons of the resulting Events.
 fn look(log: &mut EventLog, at: u64, phase: Phase, quorum: Quorum) -> Vec<&'static str> {
     let events = log.state_seen(phase, quorum, "for a reason", Seat(0), Time(at));
     events.into_iter().map(|event| event.reason.name()).collect()
 }
 
 #[test]
-fn a_removal_by_order_is_told_of_the_lost_seat() {
+fn an_ordered_removal_is_reported_for_the_lost_seat() {
     let (seat, member) = (Seat(1), MemberId(11));
     let text = String::new();
     let observed = Observed {
@@ -80,7 +80,7 @@ fn a_removal_by_order_is_told_of_the_lost_seat() {
 }
 
 #[test]
-fn at_rest_there_is_no_news() {
+fn steady_state_has_no_events() {
     let mut log = EventLog::default();
     for at in 0..10 {
         assert!(look(&mut log, at * 200_000, Phase::Voter, Quorum::Ok).is_empty());
@@ -88,7 +88,7 @@ fn at_rest_there_is_no_news() {
 }
 
 #[test]
-fn waiting_for_something_else_is_no_news() {
+fn waiting_and_joining_phases_have_no_events() {
     let mut log = EventLog::default();
     for phase in [Phase::Waiting, Phase::Joining, Phase::Learner] {
         assert!(look(&mut log, 0, phase, Quorum::Unknown).is_empty(), "{phase:?}");
@@ -96,7 +96,7 @@ fn waiting_for_something_else_is_no_news() {
 }
 
 #[test]
-fn a_seat_that_gets_its_vote_says_so_once() {
+fn a_promotion_is_reported_once() {
     let mut log = EventLog::default();
     look(&mut log, 0, Phase::Learner, Quorum::Ok);
     assert_eq!(look(&mut log, 1, Phase::Voter, Quorum::Ok), ["Promoted"]);
@@ -104,7 +104,7 @@ fn a_seat_that_gets_its_vote_says_so_once() {
 }
 
 #[test]
-fn a_restarted_agent_has_nothing_to_say_of_a_member_that_serves_or_leaves() {
+fn an_agent_restart_causes_no_event() {
     for phase in [Phase::Voter, Phase::Leaving, Phase::Left, Phase::Learner] {
         assert!(
             look(&mut EventLog::default(), 0, phase, Quorum::Ok).is_empty(),
@@ -114,7 +114,7 @@ fn a_restarted_agent_has_nothing_to_say_of_a_member_that_serves_or_leaves() {
 }
 
 #[test]
-fn refusal_and_loss_are_told_even_if_they_are_the_first_thing_seen() {
+fn refusal_and_loss_are_reported_on_the_first_observation() {
     assert_eq!(
         look(&mut EventLog::default(), 0, Phase::Refused, Quorum::Unknown),
         ["Refused"]
@@ -126,7 +126,7 @@ fn refusal_and_loss_are_told_even_if_they_are_the_first_thing_seen() {
 }
 
 #[test]
-fn what_comes_and_goes_is_told_again_only_after_a_while() {
+fn a_flapping_phase_is_rate_limited() {
     let mut log = EventLog::default();
     assert_eq!(look(&mut log, 0, Phase::Lost, Quorum::Unknown), ["ClusterLost"]);
     look(&mut log, 1, Phase::Waiting, Quorum::Unknown);
@@ -136,7 +136,7 @@ fn what_comes_and_goes_is_told_again_only_after_a_while() {
 }
 
 #[test]
-fn a_member_that_comes_back_says_so_when_it_serves_and_not_before() {
+fn a_resumed_member_is_reported_once_it_serves() {
     let mut log = EventLog::default();
     log.step_done(&Action::Start(StartPlan::Resume), None, Time(0));
     assert!(look(&mut log, 1, Phase::Joining, Quorum::Unknown).is_empty());
@@ -146,7 +146,7 @@ fn a_member_that_comes_back_says_so_when_it_serves_and_not_before() {
 }
 
 #[test]
-fn a_lost_quorum_is_told_and_so_is_its_return() {
+fn quorum_loss_and_recovery_are_reported() {
     let mut log = EventLog::default();
     look(&mut log, 0, Phase::Voter, Quorum::Ok);
     assert_eq!(look(&mut log, 1, Phase::Voter, Quorum::Lost), ["NoQuorum"]);
@@ -154,21 +154,21 @@ fn a_lost_quorum_is_told_and_so_is_its_return() {
     assert!(look(&mut log, 2, Phase::Joining, Quorum::Unknown).is_empty());
     assert!(look(&mut log, 3, Phase::Voter, Quorum::Lost).is_empty());
     assert_eq!(look(&mut log, 4, Phase::Voter, Quorum::Ok), ["QuorumBack"]);
-    // It comes and goes.
+    // The quorum flaps.
     assert!(look(&mut log, 5, Phase::Voter, Quorum::Lost).is_empty());
     assert!(look(&mut log, 6, Phase::Voter, Quorum::Ok).is_empty());
     assert!(look(&mut log, 7, Phase::Voter, Quorum::Lost).is_empty());
-    // It stays away.
+    // The quorum stays lost.
     let later = 1 + 60_000;
     assert_eq!(look(&mut log, later, Phase::Voter, Quorum::Lost), ["NoQuorum"]);
     assert_eq!(look(&mut log, later + 1, Phase::Voter, Quorum::Ok), ["QuorumBack"]);
 }
 
 #[test]
-fn a_removal_is_told_by_what_it_is() {
+fn a_removal_is_reported_with_its_cause() {
     assert_eq!(removal(13), Some(("MemberRemoved", Seat(3))));
     assert_eq!(removal(12), Some(("LearnerEvicted", Seat(2))));
-    // Its own: told when it is done, as having left.
+    // The seat's own removal is reported afterwards, as `Left`.
     assert_eq!(removal(10), None);
     let mut empty = seen();
     empty.local = Reading::default();
@@ -180,7 +180,7 @@ fn a_removal_is_told_by_what_it_is() {
 }
 
 #[test]
-fn two_members_are_two_pieces_of_news() {
+fn events_are_deduplicated_per_member() {
     let (mut log, step) = (EventLog::default(), |member| Action::Remove { member });
     for member in [MemberId(13), MemberId(12)] {
         let event = event_of_step(&step(member), &seen(), "");
@@ -190,7 +190,7 @@ fn two_members_are_two_pieces_of_news() {
 }
 
 #[test]
-fn corrupt_data_is_told_with_its_reason_and_routine_is_not() {
+fn corrupt_data_is_reported_and_routine_steps_are_not() {
     let corrupt = event_of_step(&Action::Archive(ArchiveReason::Corrupt), &seen(), "it cannot be opened").unwrap();
     assert_eq!((corrupt.warning, corrupt.note.as_str()), (true, "it cannot be opened"));
     for step in [

@@ -1,4 +1,4 @@
-//! A cluster that begins with a snapshot: `etcdutl` makes the data before etcd starts. Both are shell scripts here.
+//! Tests of bootstrap from a snapshot, where `etcdutl` runs before etcd. Shell scripts stand in for both.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -6,11 +6,11 @@ use std::os::unix::fs::PermissionsExt;
 use super::*;
 use crate::socket::protocol::RestoreOrder;
 
-/// An etcd that says what it found, and ends.
+/// An etcd that prints the restored data and exits.
 const ETCD: &str = "cat $0/member/made >&2 || echo nothing >&2; exit 3";
 const MAKES: &str = "mkdir -p $1/member/wal && echo $2 > $1/member/made && printf x > $1/member/wal/0-0.wal";
 
-/// A pod whose `etcdutl` is `script`; its arguments are a folder and a word.
+/// A pod whose `etcdutl` is `script`. Its arguments are the output directory and the snapshot's name.
 fn pod_with(script: &str) -> Pod {
     let dir = tempfile::tempdir().unwrap();
     let bin = dir.path().join("bin");
@@ -23,7 +23,7 @@ fn pod_with(script: &str) -> Pod {
     Pod::launch(dir, &etcd)
 }
 
-/// Has data made from the snapshot called `word`; returns the first run that ends.
+/// Starts from the snapshot named `word`, and returns the first reported exit.
 async fn begin(pod: &Pod, word: &str) -> Exit {
     let agent = pod.agent();
     wait(&agent, |state| state.phase == LauncherPhase::AwaitingPlan).await;
@@ -41,7 +41,7 @@ async fn begin(pod: &Pod, word: &str) -> Exit {
 }
 
 #[tokio::test]
-async fn etcd_starts_with_the_data_that_was_made_and_not_with_remains() {
+async fn etcd_starts_from_the_restored_data_without_leftovers() {
     let pod = pod_with(MAKES);
     fs::create_dir_all(pod.dir.path().join("restored/member/of-an-earlier-attempt")).unwrap();
     let exit = begin(&pod, "nightly").await;
@@ -59,7 +59,7 @@ async fn without_the_data_etcd_does_not_start() {
 }
 
 #[tokio::test]
-async fn data_that_is_there_is_neither_replaced_nor_started() {
+async fn existing_data_is_neither_replaced_nor_started() {
     let pod = pod_with(MAKES);
     fs::create_dir_all(pod.data().join("member")).unwrap();
     fs::write(pod.data().join("member/made"), "older").unwrap();
@@ -69,7 +69,7 @@ async fn data_that_is_there_is_neither_replaced_nor_started() {
 }
 
 #[tokio::test]
-async fn the_agent_hears_of_a_missing_etcdutl_before_anything_runs() {
+async fn a_missing_etcdutl_is_reported_before_anything_runs() {
     let lacks = async |pod: Pod| {
         let state = wait(&pod.agent(), |state| state.connected).await;
         state.missing.iter().any(|name| name == "etcdutl")

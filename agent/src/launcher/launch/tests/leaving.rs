@@ -1,9 +1,9 @@
-//! An etcd that ends to leave its cluster, and a pod that is drained before.
+//! Tests of draining the pod, and of stopping etcd to leave the cluster.
 
 use super::*;
 
 #[tokio::test]
-async fn an_etcd_that_is_ended_to_leave_ends_no_container_and_another_plan_is_asked_for() {
+async fn stopping_etcd_to_leave_keeps_the_container_and_requests_a_plan() {
     // The second one ignores the signal, and is killed.
     for (on_term, code) in [("exit 0", Some(0)), ("", None)] {
         let pod = Pod::new();
@@ -14,7 +14,7 @@ async fn an_etcd_that_is_ended_to_leave_ends_no_container_and_another_plan_is_as
         let exit = state.last_exit.unwrap();
         assert_eq!((exit.code, exit.had_wal), (code, true));
         assert!(!pod.launcher.is_finished());
-        // The next one is started, and its end is an ordinary one.
+        // The exit of the next run is handled as usual.
         pod.start_until_told(&agent, 2).await;
         pod.end_with("3");
         assert_eq!(pod.status().await, 3);
@@ -22,7 +22,7 @@ async fn an_etcd_that_is_ended_to_leave_ends_no_container_and_another_plan_is_as
 }
 
 #[tokio::test]
-async fn an_agent_that_comes_anew_hears_that_etcd_was_ended_to_leave() {
+async fn a_restarted_agent_learns_that_etcd_was_stopped_to_leave() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_patient(&agent, "exit 0").await;
@@ -36,7 +36,7 @@ async fn an_agent_that_comes_anew_hears_that_etcd_was_ended_to_leave() {
 }
 
 #[tokio::test]
-async fn a_pod_that_is_stopped_while_its_etcd_ends_to_leave_ends() {
+async fn sigterm_exits_the_container_while_etcd_stops_to_leave() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_patient(&agent, "").await;
@@ -46,7 +46,7 @@ async fn a_pod_that_is_stopped_while_its_etcd_ends_to_leave_ends() {
 }
 
 #[tokio::test]
-async fn an_agent_that_comes_anew_hears_that_the_pod_is_drained() {
+async fn a_restarted_agent_learns_that_the_pod_is_draining() {
     let mut pod = Pod::new();
     let agent = pod.agent();
     wait(&agent, |state| state.phase == LauncherPhase::AwaitingPlan).await;
@@ -70,7 +70,7 @@ async fn an_agent_that_comes_anew_hears_that_the_pod_is_drained() {
 }
 
 #[tokio::test]
-async fn an_etcd_that_lingers_is_ended_when_it_has_closed_its_data_and_not_before() {
+async fn a_lingering_etcd_is_killed_only_after_it_closes_its_data_files() {
     let pod = Pod::new();
     let agent = pod.agent();
     let closes = "sleep 0.3; echo last write >&2; exec 3>&-";

@@ -1,9 +1,9 @@
-//! Starts that end before there is a log.
+//! Tests of starts that fail before there is a WAL.
 
 use super::*;
 
 #[tokio::test]
-async fn until_there_is_a_log_a_failed_start_asks_for_another_plan() {
+async fn without_a_wal_a_failed_start_requests_another_plan() {
     let pod = Pod::new();
     let agent = pod.agent();
     for plan in 1..=3 {
@@ -30,7 +30,7 @@ async fn until_there_is_a_log_a_failed_start_asks_for_another_plan() {
 }
 
 #[tokio::test]
-async fn an_etcd_that_does_not_begin_its_log_in_time_is_ended_and_another_plan_is_asked_for() {
+async fn an_etcd_that_creates_no_wal_in_time_is_stopped_for_another_plan() {
     let pod = Pod::new();
     let agent = pod.agent();
     let soon = Some(Duration::from_millis(200));
@@ -42,15 +42,15 @@ async fn an_etcd_that_does_not_begin_its_log_in_time_is_ended_and_another_plan_i
     .await;
     let exit = state.last_exit.unwrap();
     assert_eq!((exit.code, exit.signal, exit.had_wal), (None, Some(15), false));
-    // With a log it has all the time that it needs.
+    // The timeout does not apply once there is a WAL.
     let slow = format!("{MAKE_WAL}; sleep 0.5; exit 7");
     pod.start_within(&agent, 2, &slow, soon).await;
     assert_eq!(pod.status().await, 7);
 }
 
-/// The pod of a founder that fails late has a hook then, which gives the claim back.
+/// The container must keep running if a founder fails late, so that its preStop hook can release the bootstrap claim.
 #[tokio::test]
-async fn a_log_without_a_commit_is_none() {
+async fn a_wal_without_a_commit_counts_as_absent() {
     let pod = Pod::new();
     let agent = pod.agent();
     let unborn = "mkdir -p $0/member/wal && : > $0/member/wal/0-0.wal";
