@@ -54,7 +54,7 @@ run_one() {
 		;;
 	seaweedfs)
 		cp recipe filer.toml
-		exec "$PREFIX/bin/weed" -logtostderr server -ip=127.0.0.1 -dir=. -filer -filer.port=17888 -filer.saveToFilerLimit=1024 >&2
+		exec "$PREFIX/bin/weed" -logtostderr server -ip=127.0.0.1 -dir=. -volume.port=17080 -filer -filer.port=17888 -filer.saveToFilerLimit=1024 >&2
 		;;
 	jetcd) cp recipe Echo.java && exec java -XX:TieredStopAtLevel=1 -cp "$PREFIX/jars/*" Echo.java ;;
 	etcd3) cp recipe echo.mjs && ln -sfn "$PREFIX/node/node_modules" . && exec node echo.mjs ;;

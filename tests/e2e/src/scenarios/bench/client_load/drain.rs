@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::Service;
 use kube::api::{Api, Patch, PatchParams};
+use rustix::process::Signal;
 use serde_json::json;
 
 use super::operations::replace_pod;
@@ -12,6 +13,7 @@ use super::steady::{Group, Load, Request};
 use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::go_client::{HTTP_PORT, manifest, member_urls, service_url};
+use crate::procs;
 use crate::scenarios::bench::backup_times::percent;
 use crate::scenarios::bench::recovery_times::fill;
 use crate::wait::secs;
@@ -46,7 +48,8 @@ pub(super) async fn busy_cluster(cx: &Ctx) -> Result<()> {
                 .await?
                 .watch("key", None)
                 .await?;
-            replace_pod(&cluster, follower).await?;
+            let (replaced, delayed) = tokio::join!(replace_pod(&cluster, follower), delay_proxies(round));
+            replaced.and(delayed)?;
         }
         Ok(())
     };
@@ -62,6 +65,16 @@ pub(super) async fn busy_cluster(cx: &Ctx) -> Result<()> {
         );
     }
     Ok(())
+}
+
+/// Pauses the clients' kube-proxy, for longer in each round. It stands in for the slow rule updates of a large cluster.
+async fn delay_proxies(round: u32) -> Result<()> {
+    let is_of_test_cluster = |flag: &String| flag.starts_with("--config=") && flag.ends_with("/cp-proxy.yaml");
+    let proxies = procs::find(|it| it.command.iter().any(is_of_test_cluster))?;
+    ensure!(!proxies.is_empty(), "no kube-proxy was found");
+    proxies.iter().try_for_each(|it| it.signal(Signal::STOP))?;
+    tokio::time::sleep(Duration::from_millis(350) * round).await;
+    proxies.iter().try_for_each(|it| it.signal(Signal::CONT))
 }
 
 /// Changes a Service five times a second, without end.
