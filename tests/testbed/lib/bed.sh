@@ -1,8 +1,7 @@
 # shellcheck shell=bash
-# up and down: the order of things.
+# The steps of `up` and `down`, in order.
 
-# up [--nodes N] [--dns MODE]. Every step makes only what is missing, so this
-# also completes what a killed run left.
+# up [--nodes N] [--dns MODE]: each step creates only what is missing, so this also completes an interrupted run.
 up() {
 	local nodes='' dns='' start version
 	while (($#)); do
@@ -27,7 +26,7 @@ up() {
 	make_network
 	make_pki
 	make_cni
-	echo "nameserver 127.0.0.1" >"$CONF/resolv.node" # pods with dnsPolicy Default: there is no outside
+	echo "nameserver 127.0.0.1" >"$CONF/resolv.node" # for pods with dnsPolicy Default: no outside resolver is reachable
 	start_control_plane
 	build_store
 	wait_for_api 60
@@ -43,7 +42,7 @@ up() {
 	say "up after $(seconds_since "$start") s (DNS: $(cat "$STATE/dns")); now: eval \"\$($0 env)\""
 }
 
-# build_all [TARGET...]: what the bed needs, or the named targets
+# build_all [TARGET...]: builds the named targets, or all that the test cluster needs
 build_all() {
 	if (($#)); then
 		build_missing "$@"
@@ -63,7 +62,7 @@ choose_size() {
 	if [[ -n $1 ]]; then echo "$1" >"$STATE/node-count"; elif ((now == 0)); then echo 3 >"$STATE/node-count"; fi
 }
 
-# What a kubelet sets on its machine, here the real one.
+# The kubelets change these sysctls on the host, so `down` restores them.
 KUBELET_SYSCTLS=(vm.overcommit_memory kernel.panic kernel.panic_on_oops kernel.keys.root_maxkeys kernel.keys.root_maxbytes)
 
 remember_sysctls() {
@@ -78,7 +77,7 @@ down() {
 	cgroup_kill "" || true
 	kill_recorded
 	[[ -f $STATE/sysctls ]] && sysctl -q -p "$STATE/sysctls" >/dev/null
-	# Normally none: the nodes' mounts have gone with the nodes.
+	# Normally there are none, because a node's mounts disappear with the node.
 	while read -r _ mount _; do
 		[[ $mount == "$STATE"/* ]] && umount -l "$mount"
 	done </proc/mounts
@@ -89,7 +88,7 @@ down() {
 	rm -rf "$STATE"
 }
 
-# In case a pid is recorded and its cgroup was not: on a machine set up otherwise.
+# Kills daemons that have a PID file but are outside our cgroups, as can happen on a differently configured host.
 kill_recorded() {
 	local file
 	for file in "$RUN"/*.pid; do

@@ -1,12 +1,11 @@
 # shellcheck shell=bash
-# Static binaries from the Go modules in build/, cached by the content of
-# their sources: a changed go.sum or flag makes a new folder, nothing else does.
+# Builds static binaries from the Go modules in build/. They are cached under a hash of their sources and flags, so nothing else
+# causes a rebuild.
 
 # Keep client-go's dependencies at the same versions in build/{kube,coredns,provisioner}: Go then compiles client-go once.
 GO_FLAGS=(-trimpath -buildvcs=false)
 
-# The build plan: one line for each target, "name module expectation".
-# etcd of every version comes first: a test without Kubernetes needs only that.
+# Prints "name module expected-duration" for each target. etcd comes first, because tests without Kubernetes need nothing else.
 build_targets() {
 	local version
 	for version in $(etcd_versions); do
@@ -18,7 +17,7 @@ build_targets() {
 	echo "pause pause a-few-seconds"
 }
 
-# What is built only when it is named.
+# Targets that are built only on request.
 optional_targets() {
 	echo "kubernetes-newest kube-newest seven-minutes"
 	echo "cert-manager cert-manager five-minutes"
@@ -30,7 +29,7 @@ optional_targets() {
 	echo "azurite azurite one-minute"
 }
 
-# What `go build` is to make of a target: "output-name package" lines.
+# Prints "output-name package" for each binary of a target.
 target_packages() {
 	case $1 in
 	etcd-*)
@@ -46,7 +45,7 @@ target_packages() {
 	esac
 }
 
-# Versions are compiled in, else each of these programs misstates its own.
+# Without these flags, the programs report a wrong version.
 target_ldflags() {
 	local flags="-s -w" package minor version=$KUBERNETES_VERSION
 	case $1 in
@@ -64,7 +63,7 @@ target_ldflags() {
 	echo "$flags"
 }
 
-# target_dir NAME MODULE: the cache folder for the sources as they are now
+# target_dir NAME MODULE: the cache folder for the current sources
 target_dir() {
 	local key
 	key=$({
@@ -83,7 +82,7 @@ bin() {
 	die "nothing here builds '$1'"
 }
 
-# build_missing TARGET...: those of them that the cache lacks
+# build_missing TARGET...: builds those that are not in the cache
 build_missing() {
 	local name module expected dir entry index=0 missing=()
 	while read -r name module expected; do
@@ -130,7 +129,7 @@ compile() {
 	say "$name: fetching modules"
 	go mod download >"$log" 2>&1 || { cat "$log" >&2; return 1; }
 	[[ $name != watchmaker ]] || add_objects "$out" || return 1
-	# Only feeds the progress line: a warm Go cache skips most of them.
+	# This count is only for the progress line. With a warm Go cache, most packages are skipped.
 	all=$(target_packages "$name" | cut -d' ' -f2 | xargs go list -deps 2>/dev/null | wc -l)
 	while read -r output package; do
 		nice go build "${GO_FLAGS[@]}" -v -ldflags "$(target_ldflags "$name")" -o "$out/$output" "$package" || exit 1
@@ -147,13 +146,13 @@ compile() {
 	esac
 }
 
-# What is written for Node.js is not compiled.
+# Node.js programs are installed instead of compiled.
 install_node_modules() {
 	command -v npm >/dev/null || die "npm is missing: install Node.js (Debian: apt-get install npm)"
 	cp package.json "$1" && npm install --prefix "$1" --ignore-scripts --omit=optional --no-audit --no-fund >&2
 }
 
-# Chaos Mesh embeds two object files that its module does not bring: a copy of it gets them, and is built instead.
+# Chaos Mesh embeds two object files that its module lacks, so compile them into a copy of the module and build that.
 add_objects() {
 	local out=$1 module=github.com/chaos-mesh/chaos-mesh name
 	cp -r --no-preserve=mode "$(go list -m -f '{{.Dir}}' "$module")" "$out/source" || return 1
@@ -161,11 +160,11 @@ add_objects() {
 		gcc -c -O2 -fPIE "$out/source/pkg/time/fakeclock/$name.c" -o "$out/source/pkg/time/fakeclock/$name.o" || return 1
 	done
 	cp go.mod go.sum "$out" && go mod edit -replace "$module=$out/source" "$out/go.mod" || return 1
-	# It calls ptrace through C.
+	# watchmaker calls ptrace through cgo.
 	export CGO_ENABLED=1 GOFLAGS="$GOFLAGS -modfile=$out/go.mod"
 }
 
-# A line every 20 s while process $4 runs.
+# Prints a line every 20 s while process $4 runs.
 report_progress() {
 	local name=$1 log=$2 all=$3 pid=$4 ticks=0
 	while kill -0 "$pid" 2>/dev/null; do

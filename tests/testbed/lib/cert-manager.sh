@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# cert-manager: its definitions, and its controllers as a process beside the
-# control plane. No pod of the bed needs it, so it is there on demand.
+# Installs cert-manager's CRDs, and runs its controllers as a process beside the control plane. The test cluster itself does not
+# need cert-manager, so it starts only on request.
 
 cert_manager() {
 	case ${1:-} in

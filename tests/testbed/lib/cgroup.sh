@@ -1,16 +1,15 @@
 # shellcheck shell=bash
-# One tree of cgroups below /PREFIX: cp, and per node its daemons and its pods.
-# Whoever is in the tree is ours; killing or freezing a node is one path.
+# The cgroup tree below /PREFIX holds the control plane (cp), and each node's daemons and pods. Every process in it belongs to the
+# test cluster, and a whole node can be killed or frozen through one path.
 #
-# cgroup v1 has a hierarchy per controller, and the kubelet wants its root in
-# each; processes are placed in pids and freezer, and counted in pids.
-# cgroup v2 is one hierarchy that does all of it.
+# cgroup v1 has a hierarchy per controller, and the kubelet needs its root in each. Processes are placed in pids and freezer, and
+# listed from pids. cgroup v2 has a single hierarchy.
 
 CGROUPS=${MUSTER_CGROUPS:-/sys/fs/cgroup}
 
 cgroup_v2() { [[ -f $CGROUPS/cgroup.controllers ]]; }
 
-# The hierarchies that daemons are placed in; the first is the one to list.
+# The hierarchies that daemons are placed in. Processes are listed from the first.
 placing_hierarchies() {
 	if cgroup_v2; then
 		echo "$CGROUPS"
@@ -34,13 +33,13 @@ cgroup_problems() {
 	done
 }
 
-# cgroup_make PATH: for daemons
+# cgroup_make PATH: creates a cgroup for daemons
 cgroup_make() {
 	local top
 	for top in $(placing_hierarchies); do mkdir -p "$top/$PREFIX/$1"; done
 }
 
-# cgroup_make_root PATH: for a kubelet, which wants every controller
+# cgroup_make_root PATH: creates a kubelet's root cgroup, which needs every controller
 cgroup_make_root() {
 	local top folder part
 	if cgroup_v2; then
@@ -55,7 +54,7 @@ cgroup_make_root() {
 		return
 	fi
 	for top in "$CGROUPS"/*/; do
-		[[ -f $top/tasks ]] || continue # `unified` has none, and is not the kubelet's
+		[[ -f $top/tasks ]] || continue # skips `unified`, which the kubelet does not use
 		mkdir -p "$top/$PREFIX/$1"
 	done
 	# A new cpuset is empty, and nothing can run in it.
@@ -66,7 +65,7 @@ cgroup_make_root() {
 	done
 }
 
-# cgroup_join PATH: puts the calling shell there
+# cgroup_join PATH: moves the calling shell into the cgroup
 cgroup_join() {
 	local top
 	for top in $(placing_hierarchies); do
@@ -81,14 +80,14 @@ cgroup_pids() {
 	find "$top/$PREFIX${1:+/$1}" -name cgroup.procs -exec cat {} + 2>/dev/null || true
 }
 
-# cgroup_kill PATH: until nobody is left; new children die in the next round
+# cgroup_kill PATH: kills in rounds until the cgroup is empty, because processes may fork meanwhile
 cgroup_kill() {
 	local pids round
 	cgroup_thaw "$1"
 	for ((round = 0; round < 100; round++)); do
 		pids=$(cgroup_pids "$1")
 		[[ -n $pids ]] || return 0
-		# shellcheck disable=SC2086 # one argument a process
+		# shellcheck disable=SC2086 # one argument per process
 		kill -KILL $pids 2>/dev/null || true
 		sleep 0.05
 	done
@@ -104,7 +103,7 @@ cgroup_freeze() {
 	fi
 }
 
-# Also below: someone may have frozen a single container.
+# Thaws child cgroups too, because a single container may have been frozen.
 cgroup_thaw() {
 	local file
 	if cgroup_v2; then
@@ -122,7 +121,7 @@ cgroup_frozen() {
 	fi
 }
 
-# cgroup_remove [PATH]: the empty tree, everywhere
+# cgroup_remove [PATH]: removes the empty tree from every hierarchy
 cgroup_remove() {
 	local top
 	for top in "$CGROUPS" "$CGROUPS"/*/; do

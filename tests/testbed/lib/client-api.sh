@@ -1,6 +1,5 @@
 # shellcheck shell=bash
-# A second API server, which keeps its objects in an etcd cluster that runs on
-# the bed: the client that such a cluster is made for.
+# A second API server, which stores its objects in the etcd under test. It is etcd's most typical client.
 
 # With --tenant NUMBER, several share a cluster: each has its own port and key prefix, and leaves compaction to etcd.
 client_api() {
@@ -26,7 +25,8 @@ client_api() {
 	esac
 }
 
-# It finds the cluster's Service by its name, as certificates have it. name, port and sharing are the caller's.
+# The API server gets the cluster's DNS, because etcd's certificates have the Service's name. The caller sets name, port and
+# sharing.
 launch_client_api() {
 	local tls=()
 	(($# == 1)) || tls=(--etcd-cafile="$2" --etcd-certfile="$3" --etcd-keyfile="$4")

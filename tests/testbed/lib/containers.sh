@@ -1,6 +1,5 @@
 # shellcheck shell=bash
-# Pods and containers as containerd knows them: found without the API server,
-# so that faults can be set and healed while it is down.
+# Finds pods and containers through containerd, so that faults can be injected and healed while the API server is down.
 
 # split_pod NAMESPACE/NAME: checks the form, sets POD_NAMESPACE and POD_NAME
 split_pod() {
@@ -31,7 +30,7 @@ find_container() { find_task "$1" container "$2" || die "no running container $2
 container_pids() {
 	local top
 	read -r top _ <<<"$(placing_hierarchies)"
-	# The cgroups of other pods vanish meanwhile: find goes on, but ends with an error.
+	# If another pod's cgroup disappears meanwhile, find continues but exits with an error.
 	{ find "$top/$PREFIX" -type d -name "$1" -exec find {} -name cgroup.procs \; 2>/dev/null || true; } | xargs -r cat
 }
 
@@ -41,6 +40,6 @@ signal_container() {
 	found=$(find_container "$1" "$2") || exit 1
 	read -r _ id pid <<<"$found"
 	[[ ${4:-} == main ]] || pid=$(container_pids "$id")
-	# shellcheck disable=SC2086 # one argument a process
+	# shellcheck disable=SC2086 # one argument per process
 	kill -"${3#SIG}" $pid
 }

@@ -4,7 +4,7 @@
 
 in_cp() { nsenter --net="$(netns_file cp)" "$@"; }
 
-# k ARGUMENTS...: kubectl as the administrator, from inside
+# k ARGUMENTS...: runs kubectl as the administrator, in the control plane's network
 k() { without_proxy nsenter --net="$(netns_file cp)" "$(kubernetes_dir)/kubectl" --kubeconfig "$CONF/admin.kubeconfig" "$@"; }
 
 launch_cp() {
@@ -24,7 +24,7 @@ audit_policy() {
 }
 
 launch_etcd() {
-	# A bed's data need not outlive the machine's power, and syncs are what is slow here.
+	# Syncs are slow, and a test cluster's data need not survive a power loss.
 	launch_cp etcd "$(bin "etcd-$(etcd_version default)")/etcd" --data-dir "$STATE/etcd" \
 		--listen-client-urls http://127.0.0.1:2379 --advertise-client-urls http://127.0.0.1:2379 \
 		--listen-peer-urls http://127.0.0.1:2380 --initial-advertise-peer-urls http://127.0.0.1:2380 \
@@ -54,9 +54,9 @@ launch_apiserver() {
 		--audit-log-maxsize=200 --audit-log-maxbackup=2
 }
 
-# Of these two there is one each, but they are elected as everywhere: without an API server for ten seconds they lose
-# their lease, end, and begin anew. One that lives on keeps its pauses from the outage, up to a quarter of an hour for a
-# Service's endpoints, which no real cluster waits for.
+# The controller manager and the scheduler use leader election, as in a real cluster, although each has one instance. After 10 s
+# without an API server they lose their lease, exit and restart. Otherwise they would keep their backoff from the outage, which
+# delays a Service's endpoints by up to 15 min.
 launch_elected() {
 	local name=$1
 	shift
@@ -80,8 +80,8 @@ launch_provisioner() {
 	launch_cp provisioner "$(bin provisioner)/provisioner" --kubeconfig="$CONF/provisioner.kubeconfig" --base="$NODES"
 }
 
-# It asks for a Node object of its own name; the control plane has none, and
-# node1's will do, as only the rules for node-local traffic depend on it.
+# kube-proxy needs a Node object, and the control plane has none. It can use node1's, because only the rules for node-local traffic
+# depend on it.
 launch_cp_proxy() {
 	proxy_config node1 >"$CONF/cp-proxy.yaml"
 	launch_cp cp-proxy "$(kubernetes_dir)/kube" proxy --config="$CONF/cp-proxy.yaml"
@@ -116,7 +116,7 @@ start_control_plane() {
 	shell_kubeconfig
 }
 
-# A resolv.conf as a pod in the default namespace has it.
+# Prints the resolv.conf of a pod in the default namespace.
 cluster_resolv_conf() {
 	cat <<-TEXT
 		nameserver $DNS_SERVICE_IP
@@ -125,8 +125,8 @@ cluster_resolv_conf() {
 	TEXT
 }
 
-# run_inside COMMAND...: in the control plane's network, with the cluster's DNS.
-# The mount namespace is for /etc/resolv.conf alone.
+# run_inside COMMAND...: runs it in the control plane's network, with the cluster's DNS. The mount namespace serves only to replace
+# /etc/resolv.conf.
 run_inside() {
 	cluster_resolv_conf >"$CONF/resolv.cluster"
 	PATH=$(kubernetes_dir):$PATH

@@ -1,6 +1,5 @@
 # shellcheck shell=bash
-# Slow disks: each sync of a container's processes takes longer. A tracer holds
-# the system call's answer back; program, data and disk are what they were.
+# Slow disks: strace delays the return of each sync in a container. The program, its data and the disk are unchanged.
 
 # slow_disk NAMESPACE/POD CONTAINER MILLISECONDS
 slow_disk() {
@@ -13,11 +12,11 @@ slow_disk() {
 	for pid in $(container_pids "$id"); do pids+=(-p "$pid"); done
 	launch disks "$name" strace -f -qq -o /dev/null "${pids[@]}" \
 		-e trace=fsync,fdatasync -e "inject=fsync,fdatasync:delay_exit=${3}ms"
-	# shellcheck disable=SC2046 # one argument a process
+	# shellcheck disable=SC2046 # one argument per process
 	wait_for 10 "the tracer to hold every process" all_traced $(container_pids "$id") || exit 1
 }
 
-# fast_disk NAMESPACE/POD CONTAINER: does not mind a disk that is not slow
+# fast_disk NAMESPACE/POD CONTAINER: removes the delay, if there is one
 fast_disk() {
 	split_pod "$(need "${1:-}")"
 	stop_daemon "$(slow_disk_name "$1" "$(need "${2:-}")")"

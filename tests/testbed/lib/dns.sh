@@ -1,14 +1,12 @@
 # shellcheck shell=bash
-# CoreDNS, as kubeadm sets it up today (modern) or as many clusters still run it
-# (classic): the latter answers "no such name" for up to 30 s after a pod has
-# got its name.
+# CoreDNS, as kubeadm sets it up today (modern) or as many clusters still run it (classic). In classic mode, it answers "no such
+# name" for up to 30 s after a pod's record appears.
 
 need_dns_mode() {
 	[[ $1 == modern || $1 == classic ]] || die "DNS is 'modern' or 'classic', not '$1'"
 }
 
-# The mode is in the pod template (which ConfigMap it mounts): another mode is
-# a roll-out, the same mode changes nothing.
+# The mode selects the ConfigMap that the pod template mounts, so CoreDNS restarts only when the mode changes.
 apply_dns() {
 	need_dns_mode "$1"
 	sed -e "s|@MODE@|$1|; s|@IMAGE@|$COREDNS_IMAGE|; s|@ADDRESS@|$DNS_SERVICE_IP|" "$MANIFESTS/dns.yaml" |
@@ -19,7 +17,7 @@ apply_dns() {
 wait_for_dns() {
 	k -n kube-system rollout status deployment/coredns --timeout=90s >/dev/null ||
 		die "CoreDNS does not become ready: see '$0 kubectl -n kube-system get pods'"
-	# Only then have the old configuration's pods stopped answering.
+	# The old pods keep answering with the old configuration until they are gone.
 	wait_for 40 "the former CoreDNS pods to be gone" dns_settled || die "former CoreDNS pods stay"
 }
 

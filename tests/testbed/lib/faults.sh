@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# `fault …`: failures as commands.
+# The `fault` subcommands.
 
 fault() {
 	local kind=${1:-} node

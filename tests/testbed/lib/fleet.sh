@@ -1,13 +1,13 @@
 # shellcheck shell=bash
-# Nodes that come and go while the bed runs, as those of a cloud do. The nodes of
-# `up` stay: they have CoreDNS, and node1's Node serves the control plane's kube-proxy.
+# Adds and removes nodes in a running test cluster, as a cloud does. The nodes that `up` created cannot be removed: they run
+# CoreDNS, and the control plane's kube-proxy uses node1's Node object.
 
 # add-node N: an empty node, with the images that node1 has
 add_node() {
 	local node
 	node=$(node_name "${1:-}") || exit 1
 	[[ ! -d $NODES/$node ]] || die "there is a $node already"
-	# First, so that remove-node knows a node that is half made.
+	# This comes first, so that remove-node can clean up a partly created node.
 	mkdir -p "$NODES/$node"
 	touch "$NODES/$node/added"
 	plug "$node" "$(node_ip "$node")" "$(node_ip6 "$node")"
@@ -21,13 +21,13 @@ add_node() {
 	need_proxy "$node"
 }
 
-# An earlier node of the same name had another hardware address.
+# Flushes the neighbour caches, because an earlier node of the same name had a different MAC address.
 forget_neighbours() {
 	local name
 	for name in cp $(node_names); do in_net "$name" ip neighbour flush dev eth0; done
 }
 
-# copy_images FROM TO: those that TO lacks
+# copy_images FROM TO: copies the images that node TO lacks
 copy_images() {
 	local present image missing=() archive=$NODES/$2/images.tar
 	present=$(node_ctr "$2" images list --quiet)

@@ -49,7 +49,7 @@ kubernetes_dir() {
 	if kubernetes_from_source; then bin "$(kubernetes_target)"; else echo "$CACHE/bin/kubernetes-$(packaged_release)/bin"; fi
 }
 
-# Prints what keeps KUBERNETES from being used, if anything does.
+# Prints why the version in KUBERNETES cannot be used, or nothing.
 kubernetes_problems() {
 	local requested=${KUBERNETES:-} built
 	built=$(minor_of "$KUBERNETES_VERSION")

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# One command at a time may change the bed. The kernel drops the lock with its
-# holder, so a killed run leaves none behind.
+# Only one command at a time may change the test cluster. The kernel releases the lock when its holder exits, so a killed run leaves
+# no stale lock.
 
-# The lock's file descriptor must not survive in daemons: they close it.
+# Daemons must close descriptor 9, or they would keep holding the lock.
 lock_bed() {
 	exec 9>"$LOCK"
 	flock --nonblock 9 && return

@@ -1,18 +1,17 @@
 # shellcheck shell=bash
-# The bed's network, apart from the machine's: a namespace `fabric` with a
-# bridge and no way out, one for the control plane, one for each node.
+# The test cluster's network is isolated from the host's. The namespace `fabric` has a bridge, which connects the namespaces of the
+# control plane and of each node.
 #
 #   PREFIX-cp eth0 ──┐
 #   PREFIX-node1 eth0 ──┤ bridge in PREFIX-fabric (10.200.0.0/24)
 #   PREFIX-node2 eth0 ──┘        pods behind each node: 10.244.N.0/24
 #
-# The cables' far ends are in the fabric namespace, so that the machine's own
-# namespace has no end of them, and pulling one is `ip link set … down` there.
+# Each "cable" is a veth pair with one end in the fabric namespace, so the host's namespace gets no interface. Setting that end down
+# disconnects a node.
 
 netns_file() { echo "/run/netns/$PREFIX-$1"; }
 
-# in_net NAME COMMAND...; nsenter, as `ip netns exec` would mount a new /sys
-# over the cgroups.
+# in_net NAME COMMAND...: uses nsenter, because `ip netns exec` would mount a new /sys over the cgroups
 in_net() {
 	local file
 	file=$(netns_file "$1")
@@ -24,7 +23,7 @@ netns_works() { in_net "$1" true 2>/dev/null; }
 
 make_netns() {
 	if ! netns_works "$1"; then
-		# What a run killed half-way leaves is a file that is no mount.
+		# An interrupted run can leave the file without a namespace mounted on it.
 		ip netns del "$PREFIX-$1" 2>/dev/null || rm -f "$(netns_file "$1")"
 		ip netns add "$PREFIX-$1"
 	fi
@@ -35,11 +34,11 @@ make_fabric() {
 	make_netns fabric
 	in_net fabric ip link show br0 >/dev/null 2>&1 || in_net fabric ip link add br0 type bridge
 	in_net fabric ip link set br0 up
-	# Bridged frames are not the fabric's to filter.
+	# The fabric must not filter bridged frames.
 	in_net fabric sysctl -qw net.bridge.bridge-nf-call-iptables=0 2>/dev/null || true
 }
 
-# plug NAME ADDRESS ADDRESS6: a namespace with a cable into the fabric
+# plug NAME ADDRESS ADDRESS6: creates a namespace, and connects it to the bridge
 plug() {
 	local name=$1 address=$2 address6=$3
 	make_netns "$name"
@@ -50,11 +49,10 @@ plug() {
 	in_net fabric ip link set "$PREFIX-$name" master br0 up
 	in_net "$name" ip address replace "$address/24" dev eth0
 	in_net "$name" ip link set eth0 up
-	# A dead end, but with it packets for service addresses get as far as the
-	# OUTPUT hook, where kube-proxy redirects them.
+	# This route leads nowhere, but lets packets for Service addresses reach the OUTPUT hook, where kube-proxy redirects them.
 	in_net "$name" ip route replace default dev eth0
 	in_net "$name" sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.route_localnet=1
-	# Pods of one node talk over its bridge; kube-proxy and the faults must see that.
+	# Pods on one node talk over its bridge, and the rules of kube-proxy and the faults must see that traffic.
 	in_net "$name" sysctl -qw net.bridge.bridge-nf-call-iptables=1 ||
 		die "the kernel lacks br_netfilter: load it with 'modprobe br_netfilter'"
 	has_ipv6 || return 0
@@ -94,8 +92,7 @@ remove_network() {
 	done
 }
 
-# The ordinary shell's way in: a port on 127.0.0.1 of the machine, joined over a
-# unix socket to the API server's port inside.
+# Lets the host reach the API server, by forwarding a port on 127.0.0.1 through a Unix socket.
 open_loopback() {
 	local socket=$RUN/api.sock port
 	ensure loopback-inside launch_loopback_inside "$socket"
@@ -113,7 +110,7 @@ launch_loopback_inside() {
 		socat "UNIX-LISTEN:$1,fork,mode=600,backlog=128" "TCP:127.0.0.1:$API_PORT,nodelay"
 }
 
-# Keeps the port of an earlier run, as a shell may still have its address.
+# Prefers the port of an earlier run, which a shell may still be using.
 free_port() {
 	local port
 	port=$(cat "$STATE/port" 2>/dev/null || echo "$LOOPBACK_PORT")

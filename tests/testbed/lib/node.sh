@@ -2,13 +2,11 @@
 # A node: containerd, kubelet and kube-proxy in one network namespace, one mount
 # namespace and one cgroup, together with all their containers.
 #
-# A first process (`init`) holds the mount namespace. With the node's last
-# process its mounts vanish, its /run too: as when a machine loses power.
+# The first process (`init`) holds the mount namespace. When the node's last process exits, its mounts and its /run disappear, as
+# when a machine loses power.
 
-# Private mounts, so that what kubelet, containerd and CNI leave at fixed paths
-# (/run/containerd, /var/log/containers, /var/lib/cni, and below /var/lib/kubelet
-# the socket for device plugins) is each node's own, and no pod's mount is ever
-# seen by the machine.
+# Private mounts hide the pods' mounts from the host, and give each node its own copy of the fixed paths that kubelet, containerd
+# and CNI use: /run/containerd, /var/log/containers, /var/lib/cni, and the device plugin socket in /var/lib/kubelet.
 # shellcheck disable=SC2016 # expands in the node
 NODE_INIT='set -e
 mount -t tmpfs tmpfs /run
@@ -54,7 +52,7 @@ make_node() {
 	[[ -d $folder/containerd ]] || copy_store "$folder/containerd"
 }
 
-# All of a node that Kubernetes does not see.
+# Starts a node's mount namespace and containerd, but not yet its kubelet.
 start_runtime() {
 	local node=$1 folder=$NODES/$1
 	cgroup_thaw "$node"
@@ -92,7 +90,7 @@ start_nodes() {
 	for pid in "${started[@]}"; do wait "$pid" || die "not every node started"; done
 }
 
-# Nobody hears of it: first the cable, so that no FIN or RST gets out.
+# Disconnects the node first, so that no FIN or RST tells its peers that it has died.
 kill_node() {
 	pull_cable "$1"
 	cgroup_kill "$1"
@@ -173,7 +171,7 @@ cni_config() {
 	JSON
 }
 
-# The distribution's plugins beside the bed's own.
+# Installs the distribution's CNI plugins and our bridge wrapper.
 make_cni() {
 	local plugin
 	mkdir -p "$STATE/cni/bin"
@@ -183,7 +181,7 @@ make_cni() {
 
 kubelet_config() {
 	local folder=$NODES/$1
-	# Images never age out: most were loaded, and cannot be pulled again.
+	# Image garbage collection is off, because most images were loaded and cannot be pulled again.
 	cat <<-YAML
 		apiVersion: kubelet.config.k8s.io/v1beta1
 		kind: KubeletConfiguration

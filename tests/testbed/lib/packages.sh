@@ -34,7 +34,7 @@ cni_plugins() {
 	return 1
 }
 
-# Go's own rules say whether this Go can build the modules.
+# Asks Go itself whether its version can build the modules.
 go_problems() {
 	local answer module
 	if ! command -v go >/dev/null; then

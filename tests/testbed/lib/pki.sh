@@ -17,8 +17,7 @@ make_pki() {
 	make_clients
 }
 
-# once KEY CERT COMMAND...: the certificate appears last, and whole: it is the
-# sign that the pair is complete
+# once KEY CERT COMMAND...: renames the certificate into place last, so that its presence proves that the pair is complete
 once() {
 	local key=$1 cert=$2 arguments
 	shift 2
@@ -36,7 +35,7 @@ certificate() {
 		-addext "subjectAltName=$3" -addext basicConstraints=critical,CA:FALSE -keyout KEY -out CERT
 }
 
-# Tokens for every node there can be, as the API server reads the file only once.
+# Creates tokens for all possible nodes, because the API server reads the file only once.
 make_clients() {
 	local n
 	client admin admin system:masters
@@ -72,7 +71,7 @@ kubeconfig() {
 	)
 }
 
-# The ordinary shell's kubeconfig: the same administrator, through the loopback port.
+# Writes the administrator's kubeconfig for the host, which connects through the loopback port.
 shell_kubeconfig() {
 	local token
 	token=$(sed -n 's/^\([^,]*\),[^,]*,admin,.*/\1/p' "$PKI/tokens.csv")

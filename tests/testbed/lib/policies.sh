@@ -1,6 +1,5 @@
 # shellcheck shell=bash
-# NetworkPolicies: one enforcer on each node, on demand. Without it they are
-# objects that nobody reads, as on many clusters.
+# Enforces NetworkPolicies on request, with kube-router on each node. Otherwise they have no effect, as on many clusters.
 
 policies() {
 	local node

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Daemons: started in their cgroup and namespaces, known by recorded pid.
+# Starts daemons in their cgroups and namespaces, and tracks them with PID files.
 
 # launch CGROUP NAME COMMAND...: starts a daemon in the machine's own namespaces
 launch() {
@@ -8,8 +8,8 @@ launch() {
 	cgroup_make "$cgroup"
 	mkdir -p "$RUN" "$LOGS"
 	rm -f "$RUN/$name.pid"
-	# The child records itself before it becomes the daemon, and lets go of the
-	# lock only then: a run that is killed here leaves no unknown daemon.
+	# The child writes its PID file before it releases the lock and becomes the daemon, so an interrupted run leaves no untracked
+	# daemon.
 	(
 		cgroup_join "$cgroup"
 		record_pid "$name"
@@ -21,7 +21,7 @@ launch() {
 	wait_for 10 "$name to start" test -s "$RUN/$name.pid"
 }
 
-# log_file NAME: where the log of a program, or the API server's audit log, is
+# log_file NAME: prints the path of a program's log, or of the API server's audit log
 log_file() {
 	local file=$LOGS/$1.log
 	[[ $1 != audit ]] || file=$AUDIT_LOG
@@ -29,16 +29,16 @@ log_file() {
 	echo "$file"
 }
 
-# Pids are used again; a pid together with its start time is not.
+# PIDs are reused, so the start time is recorded too.
 record_pid() {
-	local pid=$BASHPID # in $(...) it would be another
+	local pid=$BASHPID # inside $(...), this would be the subshell's PID
 	echo "$pid $(start_time "$pid")" >"$RUN/$1.pid"
 }
 
 start_time() {
 	local stat
 	stat=$(cat "/proc/$1/stat" 2>/dev/null) || return 1
-	# The name in field 2 may hold blanks: count from behind it.
+	# The name in field 2 may contain spaces, so count the fields after it.
 	# shellcheck disable=SC2086
 	set -- ${stat##*) }
 	echo "${20}"
@@ -54,14 +54,14 @@ pid_of() {
 
 runs() { pid_of "$1" >/dev/null; }
 
-# ensure NAME LAUNCH-COMMAND...: starts what does not run
+# ensure NAME LAUNCH-COMMAND...: starts the daemon unless it is running
 ensure() {
 	local name=$1
 	shift
 	runs "$name" || "$@"
 }
 
-# stop_daemon NAME: asks, and after 5 s insists
+# stop_daemon NAME: sends SIGTERM, and SIGKILL after 5 s
 stop_daemon() {
 	local pid
 	if pid=$(pid_of "$1"); then

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the test cluster needs of the machine. All of it is checked before anything is built, and reported together.
+# The test cluster's requirements. They are all checked before anything is built, and reported together.
 
 # Modules that nothing loads on demand, or that a program expects to find loaded.
 KERNEL_MODULES=(bridge veth br_netfilter nf_conntrack nf_conntrack_netlink nf_nat overlay)

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Names, addresses and folders. Everything the bed makes carries PREFIX or lies
-# below STATE or CACHE, so that `down` can find it all without remembering it.
+# Names, addresses and folders. Everything that the test cluster creates is named with PREFIX or stored below STATE or CACHE, so
+# `down` can find it without keeping a list.
 
 PREFIX=muster
 # The versions that build/kube and build/kube-newest compile, and conda-forge's releases, oldest first.
@@ -16,9 +16,9 @@ HACK=$BED/../../hack
 # Set by --minimal: only what the demo needs is installed and built.
 MINIMAL=
 
-# Binaries and images, by content; shared by all clones on this machine.
+# Binaries and images, named by content hash, and shared by all clones on this machine.
 CACHE=${MUSTER_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/muster}
-# The one bed of this machine.
+# The state of this machine's only test cluster.
 STATE=${MUSTER_TESTBED_STATE:-/var/lib/muster-testbed}
 PKI=$STATE/pki
 CONF=$STATE/conf
@@ -31,20 +31,20 @@ AUDIT_LOG=$STATE/audit.log
 # Outside STATE, because `down` removes that while it holds the lock.
 LOCK=/run/muster-testbed.lock
 
-# All of these exist inside the bed's network namespaces only.
+# These addresses exist only inside the test cluster's network namespaces.
 CONTROL_PLANE_IP=10.200.0.10
 API_PORT=6443
 API_SERVICE_IP=10.96.0.1
 DNS_SERVICE_IP=10.96.0.10
 SERVICE_CIDR=10.96.0.0/16
 POD_CIDR=10.244.0.0/16
-# The second family, where the kernel has it.
+# IPv6, if the kernel supports it.
 CONTROL_PLANE_IP6=fd00:200::10
 SERVICE_CIDR6=fd00:96::/112
 POD_CIDR6=fd00:244::/32
 MAX_NODES=9
 
-# The port of the ordinary shell's way in; the next free one if this is taken.
+# The host's port for the API server. If it is taken, the next free one is used.
 LOOPBACK_PORT=${MUSTER_TESTBED_PORT:-16443}
 
 PAUSE_IMAGE=muster.testbed/pause:1
@@ -58,7 +58,7 @@ pod_subnet6() { echo "fd00:244:${1#node}::/64"; }
 
 has_ipv6() { [[ -e /proc/net/if_inet6 ]] && ip6tables -w -t nat -nL >/dev/null 2>&1; }
 
-# both IPV4 IPV6: with a comma, or the first alone
+# both IPV4 IPV6: prints both with a comma, or only IPV4 if the host has no IPv6
 both() { if has_ipv6; then echo "$1,$2"; else echo "$1"; fi; }
 
 # node_name N: accepts both `2` and `node2`
@@ -68,7 +68,7 @@ node_name() {
 	echo "node$number"
 }
 
-# The nodes that this bed has been told to have, by `up` and by `add-node`.
+# The nodes that `up` and `add-node` have configured, whether or not they are running.
 node_names() {
 	local n count
 	count=$(node_count)

@@ -1,16 +1,16 @@
 # shellcheck shell=bash
-# Object stores that pods reach, as processes beside the control plane: real
-# protocols over a folder. No pod of the bed needs one, so each is there on demand.
+# Object stores that pods can reach. Each is a process beside the control plane that serves a folder over the real protocol. The
+# test cluster itself needs none, so they start only on request.
 
 S3_PORT=7070
-# The only user; scenarios and people need to know it.
+# The only user. Its credentials are fixed, because scenarios and developers need them.
 S3_USER=muster
 S3_SECRET=muster-secret
 
 GCS_PORT=7071
 
 AZURE_PORT=7072
-# Azurite's own account and key, which every client of Azure knows.
+# Azurite's well-known default account and key.
 AZURE_ACCOUNT=devstoreaccount1
 AZURE_KEY='Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw=='
 
@@ -36,8 +36,8 @@ built() {
 	bin "$1"
 }
 
-# Each folder in the gateway's is a bucket. Its certificate is of the bed's own authority, which every namespace has in the
-# ConfigMap kube-root-ca.crt.
+# Each subfolder is a bucket. The gateway's certificate is from the test cluster's CA, which every namespace has in the ConfigMap
+# kube-root-ca.crt.
 s3_up() {
 	local programs
 	programs=$(built versitygw)
@@ -64,7 +64,7 @@ azure_up() {
 	echo "$url"
 }
 
-# Its containers are no folders: only a signed request makes one.
+# Azurite does not treat folders as containers, so this creates one with a signed request.
 azure_container() {
 	local date version=2021-12-02 text signature code
 	date=$(LC_ALL=C date -u '+%a, %d %b %Y %H:%M:%S GMT')

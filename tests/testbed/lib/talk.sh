@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# What the program says, and how it waits.
+# Helpers for messages and waiting.
 
-# Progress goes to stderr: stdout is for what a command was asked to print.
+# Progress goes to stderr, because callers read a command's result from stdout.
 say() { echo "testbed: $*" >&2; }
 
 die() {
@@ -9,8 +9,8 @@ die() {
 	exit 1
 }
 
-# The proxy variables of the caller's shell are for downloads. A component that
-# sees them sends requests for the bed's own addresses there.
+# The caller's proxy variables are for downloads. A component that inherited them would send requests for the test cluster's own
+# addresses to the proxy.
 without_proxy() {
 	env -u http_proxy -u https_proxy -u no_proxy -u all_proxy \
 		-u HTTP_PROXY -u HTTPS_PROXY -u NO_PROXY -u ALL_PROXY "$@"
@@ -32,7 +32,7 @@ wait_for() {
 	done
 }
 
-# show_log NAME: the end of a daemon's log, for a failure's message
+# show_log NAME: prints the end of a daemon's log, to explain a failure
 show_log() {
 	[[ -f $LOGS/$1.log ]] || return 0
 	say "the end of $LOGS/$1.log:"

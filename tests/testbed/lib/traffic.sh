@@ -1,19 +1,16 @@
 # shellcheck shell=bash
-# Cutting and counting traffic with iptables' raw table: before kube-proxy's
-# redirections and before connection tracking, so that open connections are cut
-# as well. A packet is dropped where it arrives: its sender notices nothing.
+# Cuts and counts traffic in iptables' raw table. That table comes before kube-proxy's redirections and connection tracking, so open
+# connections are cut too. Packets are dropped at the receiver, so the sender gets no error.
 #
-# A cut between pods lies in the pods' own network namespaces, works on one node
-# as between nodes, and vanishes with the pods. Every rule has the comment
-# `muster:KEY`, KEY being a digest of the two ends; FAULTS/cuts/KEY lists where
-# the rules are.
+# The rules of a cut between pods are in the pods' network namespaces, so they also work within one node, and disappear with the
+# pods. Each rule has the comment `muster:KEY`, where KEY is a digest of the two endpoints. FAULTS/cuts/KEY lists where the rules
+# are.
 
 fault_key() { printf '%s\n' "$@" | LC_ALL=C sort | sha256sum | cut -c1-12; }
 
-# An end of a cut, as "kind where addresses" lines. `where` says how to get into
-# the network namespace that its packets arrive in:
-#   net:NAME          a namespace of the bed
-#   pid:PID:START     a process's (the pod's sandbox), while that lives
+# Prints an endpoint of a cut as "kind where addresses" lines. `where` is the network namespace that receives its packets:
+#   net:NAME          a named namespace of the test cluster
+#   pid:PID:START     the namespace of a pod's sandbox process, while that runs
 resolve_end() {
 	local part kind=
 	for part in ${1//,/ }; do
@@ -53,13 +50,13 @@ in_where() {
 	net:*) in_net "${where#net:}" "$@" ;;
 	pid:*)
 		pid=${where#pid:}
-		[[ $(start_time "${pid%:*}") == "${pid#*:}" ]] || return 0 # gone, and its rules with it
+		[[ $(start_time "${pid%:*}") == "${pid#*:}" ]] || return 0 # the pod is gone, and so are its rules
 		nsenter --net="/proc/${pid%:*}/ns/net" "$@"
 		;;
 	esac
 }
 
-# raw_add WHERE KEY MATCH...: a rule, once
+# raw_add WHERE KEY MATCH...: adds a DROP rule unless it exists
 raw_add() {
 	local where=$1 rule=()
 	rule=("${@:3}" -m comment --comment "$PREFIX:$2")
@@ -67,7 +64,7 @@ raw_add() {
 		in_where "$where" iptables -w -t raw -I PREROUTING "${rule[@]}" -j DROP
 }
 
-# raw_rules WHERE TAG and raw_packets WHERE TAG: what is there, and how often it matched
+# raw_rules WHERE TAG prints the tagged rules, and raw_packets WHERE TAG their packet counts.
 raw_rules() { in_where "$1" iptables -w -t raw -S PREROUTING 2>/dev/null | grep -F "$PREFIX:$2" || true; }
 raw_packets() {
 	in_where "$1" iptables -w -t raw -nvxL PREROUTING 2>/dev/null |
@@ -78,7 +75,7 @@ raw_remove() {
 	local rule
 	raw_rules "$1" "$2" | while read -r rule; do
 		rule=${rule//\"/} # iptables -S quotes the comment
-		# shellcheck disable=SC2086 # one word an argument
+		# shellcheck disable=SC2086 # one argument per word
 		in_where "$1" iptables -w -t raw -D ${rule#-A }
 	done
 }
@@ -101,7 +98,7 @@ drop_direction() {
 			raw_add "$where" "$key" "${match[@]}"
 		done
 	done
-	# A pod knows the API server by its service address.
+	# A pod sees the API server's replies as coming from its Service address.
 	if [[ $from_kind == api && -z $ports ]]; then
 		raw_add "$where" "$key" -s "$API_SERVICE_IP" -p tcp --sport 443
 	fi
@@ -173,9 +170,8 @@ count_packets() {
 
 sum() { awk '{ s += $1 } END { print s + 0 }'; }
 
-# count-traffic POD --ports LIST [--drop]: POD's name may be a pattern. The rules
-# are on the nodes, by the pods' addresses; lib/cni-bridge sets them for pods
-# that start later, and keeps the count of those that go.
+# count-traffic POD --ports LIST [--drop]: POD's name may be a pattern. The rules are on the nodes, and match the pods' addresses.
+# lib/cni-bridge adds them for pods that start later, and keeps the counts of deleted pods.
 count_traffic() {
 	local end='' ports='' target=RETURN key namespace pattern pod
 	while (($#)); do
@@ -206,7 +202,7 @@ count_traffic() {
 
 count_running_pod() {
 	local found node id end address rule
-	found=$(find_task "$1" sandbox) || return 0 # starting: the CNI plugin sees to it
+	found=$(find_task "$1" sandbox) || return 0 # the pod is still starting, so the CNI plugin adds the rule
 	read -r node id _ <<<"$found"
 	end=$(resolve_pod "$1") || exit 1
 	read -r _ _ address <<<"$end"
