@@ -39,7 +39,7 @@ use std::process::ExitCode;
 
 use cli::Command;
 pub use cli::Options;
-pub use launcher::program::run_beside_etcd;
+pub use launcher::program::run_launcher;
 use process::{logs, runtime};
 
 /// Runs the `muster-agent` subcommand in `options`.
@@ -55,10 +55,10 @@ fn start(options: Options) -> anyhow::Result<ExitCode> {
         sidecar::supervise::supervise(&["serve-worker".into()])?;
         return Ok(ExitCode::SUCCESS);
     }
-    runtime::run(play(options.command))?
+    runtime::run(run_command(options.command))?
 }
 
-async fn play(command: Command) -> anyhow::Result<ExitCode> {
+async fn run_command(command: Command) -> anyhow::Result<ExitCode> {
     match command {
         Command::Serve => {}
         Command::ServeWorker(config) => {

@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    muster_agent::run_beside_etcd()
+    muster_agent::run_launcher()
 }

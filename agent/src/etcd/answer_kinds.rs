@@ -3,7 +3,7 @@
 use super::{Failure, UNHEALTHY};
 
 /// Substrings of etcd's error messages (`rpctypes`), each with its `result` label.
-const WORDS: [(&str, &str); 7] = [
+const LABELS: [(&str, &str); 7] = [
     ("no leader", "no_leader"),
     ("leader changed", "no_leader"),
     ("timed out", "timeout"),
@@ -16,11 +16,11 @@ const WORDS: [(&str, &str); 7] = [
 impl Failure {
     /// The value of the `result` label for this failure.
     pub(super) fn kind(&self) -> &'static str {
-        if self.is_of_user() {
+        if self.is_auth_error() {
             return "permission_denied";
         }
         let (Self::Refused(why) | Self::Unknown(why)) = self;
-        let named = WORDS.iter().find(|(words, _)| why.contains(words));
+        let named = LABELS.iter().find(|(words, _)| why.contains(words));
         named.map_or_else(
             || match self {
                 Self::Refused(_) => "refused",

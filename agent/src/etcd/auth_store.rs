@@ -97,7 +97,7 @@ impl AuthStore {
     pub(crate) async fn roles_of(&self, user: &str) -> Result<Option<Vec<String>>, Failure> {
         let get = |mut client: Client| async move {
             match client.user_get(user).await {
-                Err(error) if says(&error, "user name not found") => Ok(None),
+                Err(error) if has_message(&error, "user name not found") => Ok(None),
                 found => Ok(Some(found?.roles().to_vec())),
             }
         };
@@ -108,7 +108,7 @@ impl AuthStore {
     pub(crate) async fn permissions_of(&self, role: &str) -> Result<Option<Vec<Permission>>, Failure> {
         let get = |mut client: Client| async move {
             match client.role_get(role).await {
-                Err(error) if says(&error, "role name not found") => Ok(None),
+                Err(error) if has_message(&error, "role name not found") => Ok(None),
                 found => Ok(Some(found?.permissions().iter().map(permission).collect())),
             }
         };
@@ -119,8 +119,8 @@ impl AuthStore {
     pub(crate) async fn check_password(&self, user: &str, password: &str) -> Result<PasswordCheck, Failure> {
         let log_in = |client: Client| async move {
             match client.auth_client().authenticate(user.into(), password.into()).await {
-                Err(error) if says(&error, "invalid user ID or password") => Ok(PasswordCheck::Rejected),
-                Err(error) if says(&error, "no password user") => Ok(PasswordCheck::NoPassword),
+                Err(error) if has_message(&error, "invalid user ID or password") => Ok(PasswordCheck::Rejected),
+                Err(error) if has_message(&error, "no password user") => Ok(PasswordCheck::NoPassword),
                 login => login.map(|_| PasswordCheck::Accepted),
             }
         };
@@ -199,6 +199,6 @@ fn permission(entry: &etcd_client::Permission) -> Permission {
     (range, access)
 }
 
-fn says(error: &Error, words: &str) -> bool {
+fn has_message(error: &Error, words: &str) -> bool {
     matches!(error, Error::GRpcStatus(status) if status.message().contains(words))
 }

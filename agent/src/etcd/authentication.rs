@@ -26,9 +26,9 @@ pub(crate) enum Login {
     /// The password was accepted.
     Done(Box<Client>),
     /// Authentication is disabled.
-    NotAsked,
+    AuthDisabled,
     /// The password was rejected.
-    OtherPassword,
+    WrongPassword,
     /// Root has no password, and etcd does not allow adding one. Root can authenticate only by certificate.
     NoPassword,
 }
@@ -54,7 +54,7 @@ impl Etcd {
         match self.ask(url, TIMEOUT, list).await {
             Ok(_) => Ok(Access::Full),
             Err(refusal) if refusal.to_string().contains("user name is empty") => Ok(Access::Anonymous),
-            Err(refusal) if refusal.is_of_user() => Ok(Access::Denied),
+            Err(refusal) if refusal.is_auth_error() => Ok(Access::Denied),
             Err(failure) => Err(failure),
         }
     }
@@ -71,8 +71,8 @@ impl Etcd {
         };
         let words = refusal.to_string();
         match words {
-            words if words.contains("authentication is not enabled") => Ok(Login::NotAsked),
-            words if words.contains(WRONG_PASSWORD) => Ok(Login::OtherPassword),
+            words if words.contains("authentication is not enabled") => Ok(Login::AuthDisabled),
+            words if words.contains(WRONG_PASSWORD) => Ok(Login::WrongPassword),
             words if words.contains("no password user") => Ok(Login::NoPassword),
             _ => Err(refusal),
         }
@@ -87,7 +87,7 @@ impl Etcd {
         let read = |mut client: Client| async move { client.get(ANY, Some(options)).await };
         match self.ask(url, LIST_TIMEOUT, read).await {
             Ok(_) => Ok(false),
-            Err(refusal) if refusal.is_of_user() => Ok(true),
+            Err(refusal) if refusal.is_auth_error() => Ok(true),
             Err(failure) => Err(failure),
         }
     }
@@ -96,11 +96,11 @@ impl Etcd {
     ///
     /// # Errors
     /// etcd does not respond.
-    pub(crate) async fn lets_agents_in(&self, url: &str, user: &str) -> Result<bool, Failure> {
+    pub(crate) async fn has_root_role(&self, url: &str, user: &str) -> Result<bool, Failure> {
         let ask = |mut client: Client| async move { client.user_get(user).await };
         match self.ask(url, TIMEOUT, ask).await {
             Ok(known) => Ok(known.roles().iter().any(|role| role == ROOT)),
-            Err(refusal) if refusal.is_of_user() => Ok(false),
+            Err(refusal) if refusal.is_auth_error() => Ok(false),
             Err(failure) => Err(failure),
         }
     }
@@ -116,11 +116,11 @@ impl Etcd {
             step(url, client.user_add(ROOT, password, None)).await?;
             step(url, client.user_grant_role(ROOT, ROOT)).await?;
             // This must come first, or the agents would lock themselves out.
-            let_agents_in(url, client.clone(), user).await?;
+            create_agent_user(url, client.clone(), user).await?;
             step(url, client.auth_enable()).await
         };
         let made = made.await;
-        self.keep_if_good(url, &made);
+        self.disconnect_on_failure(url, &made);
         made
     }
 
@@ -177,7 +177,7 @@ pub(crate) async fn disable(url: &str, mut client: Client) -> Result<(), Failure
 ///
 /// # Errors
 /// See [`Failure`].
-pub(crate) async fn let_agents_in(url: &str, mut client: Client, user: &str) -> Result<(), Failure> {
+pub(crate) async fn create_agent_user(url: &str, mut client: Client, user: &str) -> Result<(), Failure> {
     let by_certificate = UserAddOptions::new().with_no_pwd();
     step(url, client.user_add(user, "", Some(by_certificate))).await?;
     step(url, client.user_grant_role(user, ROOT)).await
@@ -235,8 +235,8 @@ mod tests {
             let etcd = MockEtcd::start(move |_| Answer::Refusal(words)).await;
             match Etcd::default().log_in(&etcd.url(), "secret").await {
                 Ok(Login::Done(_)) => "done",
-                Ok(Login::NotAsked) => "not asked",
-                Ok(Login::OtherPassword) => "another password",
+                Ok(Login::AuthDisabled) => "not asked",
+                Ok(Login::WrongPassword) => "another password",
                 Ok(Login::NoPassword) => "no password",
                 Err(_) => "failure",
             }

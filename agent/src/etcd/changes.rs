@@ -39,7 +39,7 @@ impl Etcd {
         let mut last = Err(Failure::Refused("no endpoint is available".into()));
         for url in urls {
             last = self.add_learner_at(url, cluster, peer_url).await;
-            if !last.as_ref().is_err_and(Failure::is_of_connections) {
+            if !last.as_ref().is_err_and(Failure::is_unhealthy_cluster) {
                 break;
             }
         }
@@ -103,8 +103,8 @@ impl Etcd {
     /// See [`Failure`].
     pub(crate) async fn move_leader(&self, url: &str, cluster: ClusterId, to: MemberId) -> Result<(), Failure> {
         self.confirm(url, cluster).await?;
-        let hand_on = |mut client: Client| async move { client.move_leader(to.0).await };
-        let moved = self.ask(url, CHANGE_TIMEOUT, hand_on).await?;
+        let transfer = |mut client: Client| async move { client.move_leader(to.0).await };
+        let moved = self.ask(url, CHANGE_TIMEOUT, transfer).await?;
         // etcd omits the header in this response.
         moved
             .header()
@@ -209,7 +209,7 @@ mod tests {
         let sees = MockEtcd::start(|_| Answer::From(OURS)).await;
         let add = async |urls: &[String]| Etcd::default().add_learner(urls, OURS, "http://c-3:2380").await;
         assert_eq!(add(&[errs.url(), sees.url()]).await, Ok(MEMBER));
-        assert!(add(&[errs.url()]).await.is_err_and(|why| why.is_of_connections()));
+        assert!(add(&[errs.url()]).await.is_err_and(|why| why.is_unhealthy_cluster()));
         // Every member would give any other refusal too, so the next one is not tried.
         let full = MockEtcd::refusing(OURS, "etcdserver: too many learner members in cluster").await;
         let asked = sees.asked().len();

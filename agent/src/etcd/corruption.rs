@@ -21,7 +21,7 @@ const CORRUPTION: [&str; 12] = [
 
 /// Whether a line of etcd's log reports corrupt data.
 #[must_use]
-pub(crate) fn tells_of_corruption(line: &str) -> bool {
+pub(crate) fn reports_corruption(line: &str) -> bool {
     CORRUPTION.iter().any(|text| line.contains(text))
 }
 
@@ -37,14 +37,14 @@ mod tests {
             r#"{"level":"fatal","caller":"etcdmain/etcd.go:204","msg":"discovery failed","error":"walpb: crc mismatch"}"#,
             r#"{"level":"panic","msg":"tocommit(9) is out of range [lastIndex(4)]. Was the raft log corrupted, truncated, or lost?"}"#,
         ] {
-            assert!(tells_of_corruption(line), "{line}");
+            assert!(reports_corruption(line), "{line}");
         }
         for line in [
             r#"{"level":"fatal","msg":"discovery failed","error":"error validating peerURLs: member count is unequal"}"#,
             r#"{"level":"fatal","msg":"discovery failed","error":"listen tcp 0.0.0.0:2380: bind: address already in use"}"#,
             r#"{"level":"warn","msg":"prober detected unhealthy status","error":"dial tcp: proto: not a word at the beginning"}"#,
         ] {
-            assert!(!tells_of_corruption(line), "{line}");
+            assert!(!reports_corruption(line), "{line}");
         }
     }
 }

@@ -24,11 +24,16 @@ const OPTIONS: &str = "(see spec.etcdOptions)";
 /// Returns the cause, given the first line and the last lines on stderr. `None` if they do not show it.
 pub(crate) fn exit_reason(first: Option<&str>, last: &[String]) -> Option<String> {
     // For an invalid flag, etcd prints the error first and then its full usage text.
-    if let Some(first) = first.filter(|line| is_of_flags(line)) {
+    if let Some(first) = first.filter(|line| is_flag_error(line)) {
         return Some(clause(&format!("{first} {OPTIONS}")));
     }
     let lines: Vec<LogLine> = last.iter().filter_map(|line| serde_json::from_str(line).ok()).collect();
-    let of_level = |level: &&str| lines.iter().rev().find(|line| line.level == *level && line.tells());
+    let of_level = |level: &&str| {
+        lines
+            .iter()
+            .rev()
+            .find(|line| line.level == *level && line.explains_exit())
+    };
     if let Some(line) = LEVELS.iter().find_map(of_level) {
         let words = if line.error.is_empty() { &line.msg } else { &line.error };
         return Some(match line.msg.as_str() {
@@ -54,12 +59,12 @@ pub(crate) fn is_disk_full(stderr: &[String]) -> bool {
 
 impl LogLine {
     /// Whether the line can explain an exit. A warning without an error is only advice.
-    fn tells(&self) -> bool {
+    fn explains_exit(&self) -> bool {
         !self.error.is_empty() || (self.level != "warn" && !self.msg.is_empty())
     }
 }
 
-fn is_of_flags(line: &str) -> bool {
+fn is_flag_error(line: &str) -> bool {
     line.starts_with("flag provided but not defined")
         || line.starts_with("invalid value ")
         || line.starts_with("invalid boolean ")

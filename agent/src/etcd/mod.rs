@@ -76,12 +76,12 @@ pub(crate) enum Failure {
 
 impl Failure {
     /// Whether etcd refused a membership change because it considers a member disconnected, or connected too recently.
-    pub(crate) fn is_of_connections(&self) -> bool {
+    pub(crate) fn is_unhealthy_cluster(&self) -> bool {
         matches!(self, Self::Refused(why) if why.contains(UNHEALTHY))
     }
 
     /// Whether this is an authentication or authorization error.
-    pub(crate) fn is_of_user(&self) -> bool {
+    pub(crate) fn is_auth_error(&self) -> bool {
         let (Self::Refused(why) | Self::Unknown(why)) = self;
         LOCKED_OUT.iter().any(|words| why.contains(words))
     }
@@ -99,7 +99,7 @@ pub(crate) struct Etcd {
     /// Requests by `result`: ok, or the kind of the failure.
     pub(crate) counts: RequestCounts,
     /// Counts responses that arrived after the poll that requested them.
-    pub(crate) late_answers: Counter,
+    pub(crate) late_responses: Counter,
 }
 
 impl std::fmt::Debug for Etcd {
@@ -110,7 +110,7 @@ impl std::fmt::Debug for Etcd {
 
 /// A member's Status response.
 #[derive(Debug, Clone)]
-pub(crate) struct StatusAnswer {
+pub(crate) struct MemberStatus {
     pub(crate) status: EtcdStatus,
     pub(crate) release: EtcdVersion,
     pub(crate) usage: DatabaseUsage,
@@ -154,8 +154,8 @@ impl Etcd {
         let unreadable =
             |error: std::io::Error| Failure::Unknown(format!("cannot load the certificate for etcd: {error}"));
         let host = url.split_once("://").map_or(url, |(_, host)| host);
-        let is_elsewhere = self.elsewhere().iter().any(|known| known == url);
-        let elsewhere = host.rsplit_once(':').map(|(host, _)| host).filter(|_| is_elsewhere);
+        let is_external = self.elsewhere().iter().any(|known| known == url);
+        let elsewhere = host.rsplit_once(':').map(|(host, _)| host).filter(|_| is_external);
         let endpoint = if self.certificates.speaks_only_plain_text(host).await {
             format!("http://{host}")
         } else {
@@ -169,7 +169,7 @@ impl Etcd {
     }
 
     /// Sets the client URLs of the external members.
-    pub(crate) fn know_elsewhere(&self, urls: &[String]) {
+    pub(crate) fn set_external_urls(&self, urls: &[String]) {
         if let Ok(mut known) = self.elsewhere.lock() {
             urls.clone_into(&mut known);
         }
@@ -181,7 +181,7 @@ impl Etcd {
     }
 
     /// Drops the connection to `url`, so that the next request reconnects.
-    pub(crate) fn forget(&self, url: &str) {
+    pub(crate) fn disconnect(&self, url: &str) {
         if let Ok(mut clients) = self.clients.lock() {
             clients.remove(url);
         }
@@ -216,7 +216,7 @@ impl Etcd {
                 session.check(url);
                 match request.clone()(client.clone()).await.map_err(|e| failure(&e)) {
                     // etcd did not execute the request, so it is safe to retry.
-                    Err(refusal) if refusal.is_of_user() => {}
+                    Err(refusal) if refusal.is_auth_error() => {}
                     result => return result.inspect(|_| session.trust(url)),
                 }
                 session.renew(url, sent).await;
@@ -236,17 +236,17 @@ impl Etcd {
                 deadline.as_secs_f64()
             )))
         });
-        self.keep_if_good(url, &result);
+        self.disconnect_on_failure(url, &result);
         result
     }
 
     /// Drops the connection after an unknown outcome or an auth error. The next connection loads the current
     /// certificates, and uses TLS if that has been enabled since.
-    fn keep_if_good<T>(&self, url: &str, result: &Result<T, Failure>) {
+    fn disconnect_on_failure<T>(&self, url: &str, result: &Result<T, Failure>) {
         if let Err(failure) = result
-            && (matches!(failure, Failure::Unknown(_)) || failure.is_of_user())
+            && (matches!(failure, Failure::Unknown(_)) || failure.is_auth_error())
         {
-            self.forget(url);
+            self.disconnect(url);
         }
     }
 
@@ -287,9 +287,9 @@ impl Etcd {
     ///
     /// # Errors
     /// There is no response.
-    pub(crate) async fn status(&self, url: &str, within: Duration) -> Result<StatusAnswer, Failure> {
+    pub(crate) async fn status(&self, url: &str, within: Duration) -> Result<MemberStatus, Failure> {
         let (status, answer) = self.read_status(url, within).await?;
-        Ok(StatusAnswer {
+        Ok(MemberStatus {
             status,
             release: EtcdVersion {
                 version: answer.version().to_owned(),
@@ -387,7 +387,7 @@ fn member(id: u64, name: String, peer_urls: Vec<String>, learner: bool, names: &
 
 /// Classifies an error. Only the listed messages prove that the request had no effect (etcd-io/etcd `rpctypes`).
 fn failure(error: &etcd_client::Error) -> Failure {
-    const SURE: [&str; 12] = [
+    const REFUSALS: [&str; 12] = [
         UNHEALTHY,
         "not enough started members",
         "too many learner",
@@ -404,7 +404,7 @@ fn failure(error: &etcd_client::Error) -> Failure {
     match error {
         etcd_client::Error::GRpcStatus(status) => {
             let text = status.message().to_owned();
-            if SURE.iter().any(|sure| text.contains(sure)) {
+            if REFUSALS.iter().any(|sure| text.contains(sure)) {
                 Failure::Refused(text)
             } else {
                 Failure::Unknown(text)

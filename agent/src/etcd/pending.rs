@@ -61,14 +61,14 @@ impl<T: Send + 'static> Pending<T> {
         within: Duration,
         request: impl Future<Output = Result<T, Failure>> + Send + 'static,
     ) -> Result<(Instant, T), Failure> {
-        self.ask_until(url, within, pending(), request).await
+        self.send_until(url, within, pending(), request).await
     }
 
     /// Like [`Self::ask`], but stops waiting as soon as `enough` completes.
     ///
     /// # Errors
     /// See [`Self::ask`].
-    pub(super) async fn ask_until(
+    pub(super) async fn send_until(
         &self,
         url: &str,
         within: Duration,
@@ -224,7 +224,7 @@ mod tests {
                 sleep(50).await;
                 Ok(look)
             };
-            let answer = requests.ask_until("a", OLDEST, sleep(10), request).await;
+            let answer = requests.send_until("a", OLDEST, sleep(10), request).await;
             assert_eq!(answer.ok().map(|(_, of_look)| of_look), expected);
             sleep(100).await;
         }

@@ -48,7 +48,7 @@ fn accepted(answer: Result<(), Failure>) -> Result<bool, Failure> {
     match answer {
         Ok(()) => Ok(true),
         // etcd checks the limits before the permissions.
-        Err(failure) if failure.is_of_user() => Ok(true),
+        Err(failure) if failure.is_auth_error() => Ok(true),
         Err(Failure::Unknown(why)) if !OVER_LIMIT.iter().any(|words| why.contains(words)) => Err(Failure::Unknown(why)),
         Err(_) => Ok(false),
     }

@@ -6,7 +6,7 @@ use muster_api::protocol::names::Names;
 use muster_membership::MemberList;
 
 use super::pending::{OLDEST, Pending};
-use super::{Etcd, Failure, LIST_TIMEOUT, StatusAnswer};
+use super::{Etcd, Failure, LIST_TIMEOUT, MemberStatus};
 
 /// The timeout for a read. It is just below [`OLDEST`], so that the read fails and is counted before it is abandoned.
 const TIMEOUT: Duration = OLDEST.saturating_sub(Duration::from_millis(100));
@@ -15,7 +15,7 @@ const TIMEOUT: Duration = OLDEST.saturating_sub(Duration::from_millis(100));
 #[derive(Debug, Default)]
 pub(crate) struct PendingRequests {
     etcd: Etcd,
-    statuses: Pending<StatusAnswer>,
+    statuses: Pending<MemberStatus>,
     lists: Pending<MemberList>,
 }
 
@@ -38,7 +38,7 @@ impl PendingRequests {
         url: &str,
         within: Duration,
         enough: impl Future<Output = ()>,
-    ) -> Result<(Instant, StatusAnswer), Failure> {
+    ) -> Result<(Instant, MemberStatus), Failure> {
         let (etcd, at) = (self.etcd.clone(), url.to_owned());
         let request = async move { etcd.status(&at, TIMEOUT).await };
         let began = tokio::time::Instant::now().into_std();
@@ -46,7 +46,7 @@ impl PendingRequests {
             url,
             began,
             within,
-            self.statuses.ask_until(url, within, enough, request).await,
+            self.statuses.send_until(url, within, enough, request).await,
         )
     }
 
@@ -79,9 +79,9 @@ impl PendingRequests {
         answer: Result<(Instant, T), Failure>,
     ) -> Result<(Instant, T), Failure> {
         match &answer {
-            Ok((sent, _)) if *sent < began => _ = self.etcd.late_answers.inc(),
+            Ok((sent, _)) if *sent < began => _ = self.etcd.late_responses.inc(),
             Err(Failure::Unknown(_)) if tokio::time::Instant::from_std(began).elapsed() >= within => {
-                self.etcd.forget(url)
+                self.etcd.disconnect(url)
             }
             _ => {}
         }
@@ -89,17 +89,17 @@ impl PendingRequests {
     }
 
     /// Cancels all in-flight member list requests.
-    pub(crate) fn forget_lists(&self) {
+    pub(crate) fn cancel_lists(&self) {
         self.lists.retain(|_| false);
     }
 
     /// Cancels the in-flight Status requests to `url`.
-    pub(crate) fn forget_status(&self, url: &str) {
+    pub(crate) fn cancel_status(&self, url: &str) {
         self.statuses.retain(|other| other != url);
     }
 
     /// Cancels all in-flight Status requests.
-    pub(crate) fn forget_statuses(&self) {
+    pub(crate) fn cancel_statuses(&self) {
         self.statuses.retain(|_| false);
     }
 

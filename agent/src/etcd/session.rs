@@ -30,7 +30,7 @@ use crate::pod::certificates::Certificates;
 use crate::pod::root_password::{PREVIOUS, read_password};
 
 /// The backoff after a login, if another one is unlikely to help.
-const PAUSE: Duration = Duration::from_secs(5);
+const LOGIN_BACKOFF: Duration = Duration::from_secs(5);
 /// The number of unanswered requests that make a token suspect. Logging in after each would further slow a busy member.
 const SUSPECT: u32 = 3;
 /// etcd's response to a wrong password.
@@ -50,7 +50,7 @@ pub(crate) struct Session {
 pub(super) struct Token {
     value: Mutex<Option<HeaderValue>>,
     /// The number of timeouts and broken connections since the last success.
-    silences: AtomicU32,
+    unanswered: AtomicU32,
     /// The last login that etcd accepted or rejected. The lock is held during a login.
     last: tokio::sync::Mutex<Option<Attempt>>,
 }
@@ -104,19 +104,19 @@ impl Session {
 
     /// Records that a request to `url` got no response, which its token may have caused.
     pub(super) fn suspect(&self, url: &str) {
-        self.token(url).silences.fetch_add(1, Ordering::Relaxed);
+        self.token(url).unanswered.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Records that a request to `url` has succeeded.
     pub(super) fn trust(&self, url: &str) {
-        self.token(url).silences.store(0, Ordering::Relaxed);
+        self.token(url).unanswered.store(0, Ordering::Relaxed);
     }
 
     /// Replaces a suspect token in the background. It stays in use until then, because there may be no quorum.
     pub(super) fn check(self: &Arc<Self>, url: &str) {
         let token = self.token(url);
-        let is_due = (token.last.try_lock()).is_ok_and(|last| last.is_some_and(|it| it.at.elapsed() >= PAUSE));
-        if is_due && token.silences.load(Ordering::Relaxed) >= SUSPECT && lock(&token.value).is_some() {
+        let is_due = (token.last.try_lock()).is_ok_and(|last| last.is_some_and(|it| it.at.elapsed() >= LOGIN_BACKOFF));
+        if is_due && token.unanswered.load(Ordering::Relaxed) >= SUSPECT && lock(&token.value).is_some() {
             drop(self.spawn_login(url, Instant::now(), false));
         }
     }
@@ -133,7 +133,7 @@ impl Session {
             let Ok(mut last) = token.last.try_lock() else {
                 return drop(token.last.lock().await);
             };
-            if last.is_some_and(|it| it.at > sent || !it.succeeded && it.at.elapsed() < PAUSE) {
+            if last.is_some_and(|it| it.at > sent || !it.succeeded && it.at.elapsed() < LOGIN_BACKOFF) {
                 return;
             }
             // Without a token, etcd falls back to the certificate.
@@ -143,7 +143,7 @@ impl Session {
                     let (at, succeeded) = (Instant::now(), issued.is_some());
                     *last = Some(Attempt { at, succeeded });
                     *lock(&token.value) = issued;
-                    token.silences.store(0, Ordering::Relaxed);
+                    token.unanswered.store(0, Ordering::Relaxed);
                 }
                 Err(error) => tracing::debug!(%error, url, "cannot log in to etcd"),
             }

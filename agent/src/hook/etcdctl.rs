@@ -64,7 +64,7 @@ impl Etcdctl {
 
     /// Transfers leadership to the responding voter with the lowest seat, which is wanted if any seat is. Returns true
     /// if the local etcd was the leader and the transfer succeeded.
-    pub(crate) async fn hand_over(&self) -> bool {
+    pub(crate) async fn transfer_leadership(&self) -> bool {
         let own = self.statuses(&[]).await;
         let Some(own) = own.first().filter(|own| own.leads()) else {
             return false;
@@ -176,6 +176,6 @@ mod tests {
             program: folder.path().join(ETCDCTL),
             settings: Vec::new(),
         };
-        assert!(!missing.hand_over().await);
+        assert!(!missing.transfer_leadership().await);
     }
 }

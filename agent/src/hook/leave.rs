@@ -13,10 +13,10 @@ use muster_membership::timing;
 use tokio::net::UnixStream;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::socket::protocol::{self, FromAgent, LEAVE_SIGN_OF_LIFE, Lines, SOCKET, ToAgent};
+use crate::socket::protocol::{self, FromAgent, HEARTBEAT_INTERVAL, Lines, SOCKET, ToAgent};
 
 /// How long the leader's agent, or else a fallback agent, takes to remove a member that fails to leave by itself.
-const OTHERS: Duration = timing::TIME_TO_LEAVE
+const REMOVAL_BY_PEERS: Duration = timing::TIME_TO_LEAVE
     .saturating_add(timing::TIME_TO_DEPUTISE)
     .saturating_add(timing::FRESHNESS);
 
@@ -29,9 +29,9 @@ pub(crate) struct LeaveConfig {
     /// How long to retry connecting to the agent before the fallback starts.
     pub(crate) agent_wait: Duration,
     /// How long a connected agent may send nothing before it is considered hung.
-    pub(crate) silence: Duration,
+    pub(crate) heartbeat_timeout: Duration,
     /// How long the fallback keeps etcd serving. The agent can still reconnect in this time.
-    pub(crate) patience: Duration,
+    pub(crate) fallback_timeout: Duration,
 }
 
 impl Default for LeaveConfig {
@@ -40,15 +40,15 @@ impl Default for LeaveConfig {
             socket: SOCKET.into(),
             deadline: Duration::from_secs(110),
             agent_wait: Duration::from_secs(5),
-            silence: LEAVE_SIGN_OF_LIFE * 3,
-            patience: OTHERS,
+            heartbeat_timeout: HEARTBEAT_INTERVAL * 3,
+            fallback_timeout: REMOVAL_BY_PEERS,
         }
     }
 }
 
 /// The hook's outcome. The hook exits with 0 in every case.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum LeaveEnd {
+pub(crate) enum LeaveOutcome {
     /// The agent released the hook.
     Done {
         /// True if the member left the cluster.
@@ -66,41 +66,49 @@ pub(crate) enum LeaveEnd {
 ///
 /// If the agent does not respond, `without_agent` runs. The hook then returns when that fallback finishes, a restarted
 /// agent releases the hook, or a timeout expires.
-pub(crate) async fn leave<F, Fut>(config: LeaveConfig, mut say: impl FnMut(&str), without_agent: F) -> LeaveEnd
+pub(crate) async fn leave<F, Fut>(
+    config: LeaveConfig,
+    mut print_progress: impl FnMut(&str),
+    without_agent: F,
+) -> LeaveOutcome
 where
     F: FnOnce() -> Fut,
     Fut: Future<Output = ()>,
 {
     let work = async {
-        let mut answer = ask(&config, config.agent_wait, &mut say).await;
+        let mut answer = request_leave(&config, config.agent_wait, &mut print_progress).await;
         if answer.is_none() {
-            say("the agent is not responding; transferring leadership and keeping etcd running briefly");
+            print_progress("the agent is not responding; transferring leadership and keeping etcd running briefly");
             answer = tokio::select! {
                 () = without_agent() => None,
-                answer = ask(&config, config.patience, &mut say) => answer,
+                answer = request_leave(&config, config.fallback_timeout, &mut print_progress) => answer,
             };
         }
         match answer {
-            Some((left, why)) => LeaveEnd::Done { left, why },
-            None => LeaveEnd::WithoutAgent,
+            Some((left, why)) => LeaveOutcome::Done { left, why },
+            None => LeaveOutcome::WithoutAgent,
         }
     };
-    timeout(config.deadline, work).await.unwrap_or(LeaveEnd::Deadline)
+    timeout(config.deadline, work).await.unwrap_or(LeaveOutcome::Deadline)
 }
 
 /// Repeats the request until the agent releases the hook. `None` if the agent does not respond within `wait`, or stops
 /// responding later.
-async fn ask(config: &LeaveConfig, wait: Duration, say: &mut impl FnMut(&str)) -> Option<(bool, String)> {
+async fn request_leave(
+    config: &LeaveConfig,
+    wait: Duration,
+    print_progress: &mut impl FnMut(&str),
+) -> Option<(bool, String)> {
     let mut give_up = Instant::now() + wait;
     let mut said = String::new();
     loop {
         if let Ok(Ok(mut lines)) = timeout_at(give_up, connect(&config.socket)).await {
             // Keep the write half open: the agent treats EOF as the hook's exit.
-            while let Ok(Some(message)) = timeout(config.silence, lines.0.next()).await {
+            while let Ok(Some(message)) = timeout(config.heartbeat_timeout, lines.0.next()).await {
                 give_up = give_up.max(Instant::now() + config.agent_wait);
                 match message {
                     FromAgent::LeaveProgress { why } if why != said => {
-                        say(&why);
+                        print_progress(&why);
                         said = why;
                     }
                     FromAgent::LeaveDone { left, why } => return Some((left, why)),
@@ -134,8 +142,8 @@ mod tests {
             socket,
             deadline: Duration::from_secs(20),
             agent_wait: Duration::from_millis(500),
-            silence: Duration::from_secs(10),
-            patience: Duration::from_secs(60),
+            heartbeat_timeout: Duration::from_secs(10),
+            fallback_timeout: Duration::from_secs(60),
         }
     }
 
@@ -165,7 +173,7 @@ mod tests {
         let ((), end) = tokio::join!(agent, hook);
         assert_eq!(
             end,
-            LeaveEnd::Done {
+            LeaveOutcome::Done {
                 left: true,
                 why: "member 1 has left".to_owned()
             }
@@ -194,7 +202,7 @@ mod tests {
         };
         assert_eq!(
             end,
-            LeaveEnd::Done {
+            LeaveOutcome::Done {
                 left: false,
                 why: "a restart".to_owned()
             }
@@ -207,7 +215,7 @@ mod tests {
         let began = Instant::now();
         let done = Cell::new(false);
         let end = leave(config(path), |_| {}, || async { done.set(true) }).await;
-        assert_eq!(end, LeaveEnd::WithoutAgent);
+        assert_eq!(end, LeaveOutcome::WithoutAgent);
         assert!(done.get());
         assert!(began.elapsed() <= Duration::from_secs(1), "{:?}", began.elapsed());
     }
@@ -217,11 +225,11 @@ mod tests {
         let (_dir, path) = socket();
         let began = Instant::now();
         let config = LeaveConfig {
-            patience: Duration::from_secs(15),
+            fallback_timeout: Duration::from_secs(15),
             ..config(path)
         };
         let end = leave(config, |_| {}, std::future::pending).await;
-        assert_eq!(end, LeaveEnd::WithoutAgent);
+        assert_eq!(end, LeaveOutcome::WithoutAgent);
         assert!((15..17).contains(&began.elapsed().as_secs()), "{:?}", began.elapsed());
     }
 
@@ -246,7 +254,7 @@ mod tests {
             () = agent => unreachable!(),
         };
         let why = "it has left".to_owned();
-        assert_eq!(end, LeaveEnd::Done { left: true, why });
+        assert_eq!(end, LeaveOutcome::Done { left: true, why });
     }
 
     #[tokio::test(start_paused = true)]
@@ -255,7 +263,7 @@ mod tests {
         let _hung = std::os::unix::net::UnixListener::bind(&path).unwrap();
         let began = Instant::now();
         let end = leave(config(path), |_| {}, || async {}).await;
-        assert_eq!(end, LeaveEnd::WithoutAgent);
+        assert_eq!(end, LeaveOutcome::WithoutAgent);
         assert!(began.elapsed() < Duration::from_secs(12), "{:?}", began.elapsed());
     }
 
@@ -270,7 +278,7 @@ mod tests {
             request.gone().await;
         };
         let (end, ()) = tokio::join!(hook, agent);
-        assert_eq!(end, LeaveEnd::Deadline);
+        assert_eq!(end, LeaveOutcome::Deadline);
         assert_eq!(began.elapsed().as_secs(), 20);
     }
 
@@ -279,7 +287,7 @@ mod tests {
         let (_dir, path) = socket();
         let began = Instant::now();
         let end = leave(config(path), |_| {}, std::future::pending).await;
-        assert_eq!(end, LeaveEnd::Deadline);
+        assert_eq!(end, LeaveOutcome::Deadline);
         assert_eq!(began.elapsed().as_secs(), 20);
     }
 }

@@ -9,16 +9,16 @@ mod without_agent;
 
 use std::path::PathBuf;
 
-use self::leave::LeaveEnd;
+use self::leave::LeaveOutcome;
 
 /// Runs the hook until the pod may terminate. `etcd` is the path of the etcd executable.
-pub(crate) async fn play(etcd: PathBuf) {
-    let say = |line: &str| eprintln!("{line}");
-    let without_agent = || without_agent::serve_on(etcdctl::Etcdctl::beside(&etcd));
-    let end = leave::leave(leave::LeaveConfig::default(), say, without_agent).await;
+pub(crate) async fn run_hook(etcd: PathBuf) {
+    let print_progress = |line: &str| eprintln!("{line}");
+    let without_agent = || without_agent::keep_serving(etcdctl::Etcdctl::beside(&etcd));
+    let end = leave::leave(leave::LeaveConfig::default(), print_progress, without_agent).await;
     match end {
-        LeaveEnd::Done { left, why } => tracing::info!(left, "the preStop hook has finished: {why}"),
-        LeaveEnd::WithoutAgent => tracing::info!("the preStop hook has finished without the agent"),
-        LeaveEnd::Deadline => tracing::info!("the preStop hook has reached its deadline"),
+        LeaveOutcome::Done { left, why } => tracing::info!(left, "the preStop hook has finished: {why}"),
+        LeaveOutcome::WithoutAgent => tracing::info!("the preStop hook has finished without the agent"),
+        LeaveOutcome::Deadline => tracing::info!("the preStop hook has reached its deadline"),
     }
 }

@@ -15,28 +15,28 @@ use super::etcdctl::Etcdctl;
 use crate::net::http_get::http_get;
 
 /// The timeout of a health check of the local etcd.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
+const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 /// The interval between health checks.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of consecutive checks without a response after which etcd is considered stopped.
-const SILENT: u32 = 3;
+const FAILURE_THRESHOLD: u32 = 3;
 /// The interval between attempts to transfer leadership.
-const HAND_OVER_INTERVAL: Duration = Duration::from_secs(5);
+const TRANSFER_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Transfers leadership, and returns when the local etcd has stopped serving.
-pub(crate) async fn serve_on(etcdctl: Etcdctl) {
+pub(crate) async fn keep_serving(etcdctl: Etcdctl) {
     let etcd = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
     let (mut silent, mut due) = (0, Some(Instant::now()));
-    while silent < SILENT {
-        match http_get(etcd, "/livez", ANSWER_TIMEOUT).await {
+    while silent < FAILURE_THRESHOLD {
+        match http_get(etcd, "/livez", CHECK_TIMEOUT).await {
             Ok(_) => silent = 0,
             Err(_) => silent += 1,
         }
         // Transfer only once, or two terminating pods would pass leadership back and forth.
         if silent == 0 && due.is_some_and(|at| at <= Instant::now()) {
-            let done = etcdctl.hand_over().await;
-            due = (!done).then(|| Instant::now() + HAND_OVER_INTERVAL);
+            let done = etcdctl.transfer_leadership().await;
+            due = (!done).then(|| Instant::now() + TRANSFER_INTERVAL);
         }
-        sleep(LOOK_INTERVAL).await;
+        sleep(CHECK_INTERVAL).await;
     }
 }

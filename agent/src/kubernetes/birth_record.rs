@@ -336,7 +336,7 @@ impl BirthStore {
             });
             let name = names.birth_record();
             let body = kube::api::Patch::Apply(body);
-            return in_time(self.api.config_maps.patch(&name, &apply, &body)).await;
+            return with_timeout(self.api.config_maps.patch(&name, &apply, &body)).await;
         }
         self.write(|record| match record.phase {
             Founding::Unclaimed => Ok(BirthRecord {
@@ -367,12 +367,12 @@ impl BirthStore {
         object.data = Some(next.to_data());
         object.metadata.managed_fields = None;
         let name = self.api.config.names().birth_record();
-        in_time(self.api.config_maps.replace(&name, &PostParams::default(), &object)).await
+        with_timeout(self.api.config_maps.replace(&name, &PostParams::default(), &object)).await
     }
 }
 
 /// Applies [`WRITE_TIMEOUT`], because a write blocks the agent's main loop.
-async fn in_time<T>(write: impl Future<Output = Result<T, kube::Error>>) -> Result<(), BirthFailure> {
+async fn with_timeout<T>(write: impl Future<Output = Result<T, kube::Error>>) -> Result<(), BirthFailure> {
     tokio::time::timeout(WRITE_TIMEOUT, write)
         .await
         .map_err(|_| BirthFailure::Silent)??;

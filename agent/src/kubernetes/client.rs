@@ -36,7 +36,7 @@ use crate::net::request_counts::RequestCounts;
 /// The read timeout after which a connection is considered dead. The API server sends a bookmark on each watch once a
 /// minute (kube-apiserver's `defaultBookmarkFrequency`), so a healthy watch never times out and needs no extra
 /// requests.
-const SILENCE: Duration = Duration::from_secs(90);
+const READ_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Creates an in-cluster client, or a client without credentials for `server`. Each response updates `clock`. `counts`
 /// counts requests by the label `code`, which is the HTTP status or `none`.
@@ -48,18 +48,18 @@ pub(crate) fn connect(server: Option<&Uri>, clock: &ApiClock, counts: &RequestCo
         Some(url) => Config::new(url.clone()),
         None => Config::incluster().context("not running in a pod with a service account")?,
     };
-    Ok(client(config, SILENCE, clock.clone(), counts.clone()))
+    Ok(client(config, READ_TIMEOUT, clock.clone(), counts.clone()))
 }
 
-fn client(config: Config, silence: Duration, clock: ApiClock, counts: RequestCounts) -> Client {
+fn client(config: Config, read_timeout: Duration, clock: ApiClock, counts: RequestCounts) -> Client {
     let mut http = HttpConnector::new();
     http.enforce_http(false);
     http.set_nodelay(true);
-    let authorities = config.root_cert_file;
-    let mut connector = TimeoutConnector::new(Connector { http, authorities });
+    let ca_file = config.root_cert_file;
+    let mut connector = TimeoutConnector::new(Connector { http, ca_file });
     connector.set_connect_timeout(config.connect_timeout);
     connector.set_write_timeout(config.write_timeout);
-    connector.set_read_timeout(Some(silence));
+    connector.set_read_timeout(Some(read_timeout));
     // On a reused connection, measure the timeout from the request and not from the start of the idle period.
     connector.set_reset_reader_on_write(true);
     let token = config.auth_info.token_file.map(PathBuf::from);
@@ -67,7 +67,7 @@ fn client(config: Config, silence: Duration, clock: ApiClock, counts: RequestCou
         .map_result(move |answer: Result<Response<_>, BoxError>| {
             match &answer {
                 Ok(answer) => {
-                    clock.hear(answer.headers(), Timestamp::now(), Instant::now());
+                    clock.record_date(answer.headers(), Timestamp::now(), Instant::now());
                     counts.count("code", answer.status().as_u16());
                 }
                 Err(_) => counts.count("code", "none"),
@@ -105,13 +105,13 @@ fn with_token(mut request: Request<Body>, file: Option<&Path>) -> Request<Body> 
 struct Connector {
     http: HttpConnector,
     /// The path of the API server's CA bundle.
-    authorities: Option<PathBuf>,
+    ca_file: Option<PathBuf>,
 }
 
 impl Connector {
     fn tls(&self) -> anyhow::Result<ClientConfig> {
         let mut trusted = RootCertStore::empty();
-        if let Some(file) = &self.authorities {
+        if let Some(file) = &self.ca_file {
             let text = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
             for authority in CertificateDer::pem_slice_iter(&text) {
                 trusted.add(authority?)?;
@@ -248,7 +248,7 @@ mod tests {
         let mut settings = Config::new(format!("https://{}", listener.local_addr().unwrap()).parse().unwrap());
         settings.root_cert_file = Some(file("ca.crt"));
         settings.auth_info.token_file = Some(file("token").display().to_string());
-        let client = client(settings, SILENCE, ApiClock::default(), RequestCounts::default());
+        let client = client(settings, READ_TIMEOUT, ApiClock::default(), RequestCounts::default());
         let ask = async |server| {
             let request = Request::get("/version").body(Vec::new()).unwrap();
             tokio::join!(client.request::<serde_json::Value>(request), token(&listener, server))

@@ -34,7 +34,7 @@ pub(crate) struct Slices {
     /// The distance from this seat to the highest seat that may get new clients; 0 if no higher seat may.
     pub(crate) higher_serving: u32,
     /// True if this agent's own pod is terminating.
-    pub(crate) own_ends: bool,
+    pub(crate) own_terminating: bool,
     /// The pods of the other seats.
     pub(crate) peers: BTreeMap<Seat, PeerAddress>,
 }
@@ -72,7 +72,7 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
         higher_serving: highest
             .zip(names.seat_of_pod(&config.pod))
             .map_or(0, |(highest, own)| highest.saturating_sub(own)),
-        own_ends: false,
+        own_terminating: false,
         peers: BTreeMap::new(),
     };
     let mut ranks = BTreeMap::new();
@@ -93,7 +93,7 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
         if endpoint.hostname.as_deref() == Some(config.pod.as_str()) {
             if uid == Some(config.pod_uid.as_str()) && address.parse().is_ok_and(|ip| own.contains(&ip)) {
                 found.own = Endpoint::Published;
-                found.own_ends |= ends(endpoint);
+                found.own_terminating |= is_terminating(endpoint);
             }
             continue;
         }
@@ -109,10 +109,10 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
 
 /// Whether the endpoint may get new clients. `ready` is of no use: the peer Service sets `publishNotReadyAddresses`.
 fn serves(endpoint: &SliceEndpoint) -> bool {
-    endpoint.conditions.as_ref().and_then(|c| c.serving).unwrap_or(true) && !ends(endpoint)
+    endpoint.conditions.as_ref().and_then(|c| c.serving).unwrap_or(true) && !is_terminating(endpoint)
 }
 
-fn ends(endpoint: &SliceEndpoint) -> bool {
+fn is_terminating(endpoint: &SliceEndpoint) -> bool {
     endpoint
         .conditions
         .as_ref()
@@ -136,7 +136,7 @@ fn peer(endpoint: &SliceEndpoint, address: &str) -> PeerAddress {
             address.to_owned()
         },
         uid: endpoint.target_ref.as_ref().and_then(|target| target.uid.clone()),
-        terminating: ends(endpoint),
+        terminating: is_terminating(endpoint),
     }
 }
 
@@ -166,14 +166,14 @@ mod tests {
     #[test]
     fn termination_of_the_own_pod_is_matched_by_uid() {
         let config = config("10.0.0.5", "10.0.0.5");
-        let ends = |uid, terminating| {
+        let is_terminating = |uid, terminating| {
             let mut slice = slice("IPv4", &[("c-0", uid, "10.0.0.5")]);
             let conditions = json!({ "terminating": terminating });
             slice.endpoints[0].conditions = serde_json::from_value(conditions).unwrap();
-            read(&config, &[slice]).own_ends
+            read(&config, &[slice]).own_terminating
         };
-        assert!(ends("p", true));
-        assert!(!ends("p", false) && !ends("earlier", true));
+        assert!(is_terminating("p", true));
+        assert!(!is_terminating("p", false) && !is_terminating("earlier", true));
     }
 
     #[test]

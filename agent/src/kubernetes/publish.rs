@@ -23,23 +23,24 @@ use crate::net::backoff::Backoff;
 /// A hanging write must be retried soon, because the operator waits for the status.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 /// A fallback agent's write has a shorter timeout, because it blocks the main loop.
-const DEPUTY_WRITE_TIMEOUT: Duration = Duration::from_millis(2_500);
+const FALLBACK_WRITE_TIMEOUT: Duration = Duration::from_millis(2_500);
 /// The initial and maximum backoff after a failed write. Jitter can double them.
-const FIRST_PAUSE: Duration = Duration::from_millis(200);
-const LONGEST_PAUSE: Duration = Duration::from_secs(6);
+const MIN_BACKOFF: Duration = Duration::from_millis(200);
+const MAX_BACKOFF: Duration = Duration::from_secs(6);
 /// The delay before the members are written a second time. A former leader's agent may have overwritten them before it
 /// noticed the leader change. By then it has noticed, because an etcd status is valid only for [`timing::FRESHNESS`].
-const AGAIN: Duration = Duration::from_secs(15);
+const REPEAT_AFTER: Duration = Duration::from_secs(15);
 const _: () = assert!(
-    AGAIN.as_millis() >= timing::FRESHNESS.as_millis() + timing::READ_TIMEOUT.as_millis() + WRITE_TIMEOUT.as_millis()
+    REPEAT_AFTER.as_millis()
+        >= timing::FRESHNESS.as_millis() + timing::READ_TIMEOUT.as_millis() + WRITE_TIMEOUT.as_millis()
 );
 
 /// The minimum interval between status updates of a seat in transition. A joining pod passes through 10 states in 2 s,
 /// and each write makes the API server and the operator process the entire EtcdCluster.
-const PASSING: Duration = Duration::from_secs(1);
+const TRANSITION_INTERVAL: Duration = Duration::from_secs(1);
 /// The minimum interval for a seat that knows no voters yet, and so reports nothing on the quorum. Most joins take
 /// less.
-const JOINING: Duration = Duration::from_secs(3);
+const JOIN_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The members, as the leader's agent or a fallback agent publishes them.
 #[derive(Debug, Clone, PartialEq)]
@@ -118,7 +119,7 @@ impl Kubernetes {
                 read = now;
             }
         };
-        tokio::time::timeout(DEPUTY_WRITE_TIMEOUT, write).await?
+        tokio::time::timeout(FALLBACK_WRITE_TIMEOUT, write).await?
     }
 }
 
@@ -153,7 +154,7 @@ impl Publisher {
             cluster.clone(),
             seats,
             manager,
-            Manner { again: None, pause },
+            Schedule { again: None, pause },
             |seat: &SeatStatus| serde_json::json!({ "seats": [seat] }),
         ));
         let (answer, answers) = watch::channel(None);
@@ -162,7 +163,7 @@ impl Publisher {
             cluster.clone(),
             answers,
             REPLACEMENT_MANAGER.into(),
-            Manner::TWICE,
+            Schedule::TWICE,
             replacement::fields,
         ));
         let (auth, states) = watch::channel(None);
@@ -171,7 +172,7 @@ impl Publisher {
             cluster.clone(),
             states,
             AUTH_MANAGER.into(),
-            Manner::TWICE,
+            Schedule::TWICE,
             |auth: &AuthStatus| serde_json::json!({ "auth": auth }),
         ));
         let (users, reports) = watch::channel(None);
@@ -180,7 +181,7 @@ impl Publisher {
             cluster.clone(),
             reports,
             USERS_REPORT_MANAGER.into(),
-            Manner::TWICE,
+            Schedule::TWICE,
             |users: &UsersReport| serde_json::json!({ "auth": { "users": users } }),
         ));
         tokio::spawn(publish(
@@ -188,7 +189,7 @@ impl Publisher {
             cluster,
             leaders,
             LEADER_MANAGER.into(),
-            Manner::TWICE,
+            Schedule::TWICE,
             LeaderView::fields,
         ));
         Self {
@@ -203,29 +204,29 @@ impl Publisher {
 
 /// The minimum interval between the seat's previous status update and this one.
 fn pause(seat: &SeatStatus) -> Duration {
-    let rests = seat.reason == Reason::Serving.name()
+    let is_stable = seat.reason == Reason::Serving.name()
         || matches!(seat.phase, SeatPhase::Left | SeatPhase::Refused | SeatPhase::Lost);
-    if rests || seat.outage.is_some() {
+    if is_stable || seat.outage.is_some() {
         Duration::ZERO
     } else if seat.voters == 0 {
-        JOINING
+        JOIN_INTERVAL
     } else {
-        PASSING
+        TRANSITION_INTERVAL
     }
 }
 
 /// When values are sent.
-struct Manner<T> {
+struct Schedule<T> {
     /// The delay after which an unchanged value is sent a second time.
     again: Option<Duration>,
     /// The minimum interval between the previous write and this value. A value that is superseded sooner is never sent.
     pause: fn(&T) -> Duration,
 }
 
-impl<T> Manner<T> {
+impl<T> Schedule<T> {
     /// Sends a value immediately, and repeats it once.
     const TWICE: Self = Self {
-        again: Some(AGAIN),
+        again: Some(REPEAT_AFTER),
         pause: |_| Duration::ZERO,
     };
 }
@@ -236,11 +237,11 @@ async fn publish<T: Clone + PartialEq>(
     mut cluster: watch::Receiver<Option<String>>,
     mut values: watch::Receiver<Option<T>>,
     manager: String,
-    manner: Manner<T>,
+    schedule: Schedule<T>,
     body: impl Fn(&T) -> serde_json::Value,
 ) {
     let mut sent: Option<(String, T)> = None;
-    let mut backoff = Backoff::with_jitter(FIRST_PAUSE, LONGEST_PAUSE);
+    let mut backoff = Backoff::with_jitter(MIN_BACKOFF, MAX_BACKOFF);
     let mut once_more: Option<Instant> = None;
     let mut written: Option<Instant> = None;
     loop {
@@ -250,7 +251,7 @@ async fn publish<T: Clone + PartialEq>(
         let mut retry = false;
         let due = once_more.is_some_and(|at| at <= Instant::now());
         let held = next.as_ref().filter(|_| next != sent).and_then(|(_, value)| {
-            let free = written? + (manner.pause)(value);
+            let free = written? + (schedule.pause)(value);
             (free > Instant::now()).then_some(free)
         });
         match &next {
@@ -262,7 +263,7 @@ async fn publish<T: Clone + PartialEq>(
                 match tokio::time::timeout(WRITE_TIMEOUT, write).await {
                     Ok(Ok(_)) => {
                         written = Some(Instant::now());
-                        once_more = manner
+                        once_more = schedule
                             .again
                             .filter(|_| next != sent)
                             .map(|later| Instant::now() + later);
@@ -327,7 +328,9 @@ mod tests {
 
     /// Accepts the next write, if any. Returns the leader that it names and its arrival time.
     async fn written(server: &mut MockApi) -> Option<(String, Instant)> {
-        let (request, send) = tokio::time::timeout(AGAIN * 10, server.next_request()).await.ok()??;
+        let (request, send) = tokio::time::timeout(REPEAT_AFTER * 10, server.next_request())
+            .await
+            .ok()??;
         let body = request.into_body().collect_bytes().await.unwrap();
         let patch: serde_json::Value = serde_json::from_slice(&body).unwrap();
         accept(send);
@@ -357,7 +360,7 @@ mod tests {
         publisher.leader.send_replace(view("c-0"));
         let (_, first) = written(&mut server).await.unwrap();
         let (leader, second) = written(&mut server).await.unwrap();
-        assert_eq!((leader.as_str(), second - first), ("c-0", AGAIN));
+        assert_eq!((leader.as_str(), second - first), ("c-0", REPEAT_AFTER));
         assert_eq!(written(&mut server).await, None);
     }
 
@@ -366,12 +369,15 @@ mod tests {
         let (publisher, mut server) = publisher();
         publisher.leader.send_replace(view("c-0"));
         let (_, first) = written(&mut server).await.unwrap();
-        tokio::time::sleep(AGAIN / 2).await;
+        tokio::time::sleep(REPEAT_AFTER / 2).await;
         publisher.leader.send_replace(view("other"));
         let (leader, _) = written(&mut server).await.unwrap();
         assert_eq!(leader, "other");
         let (leader, last) = written(&mut server).await.unwrap();
-        assert_eq!((leader.as_str(), last - first), ("other", AGAIN / 2 + AGAIN));
+        assert_eq!(
+            (leader.as_str(), last - first),
+            ("other", REPEAT_AFTER / 2 + REPEAT_AFTER)
+        );
         publisher.leader.send_replace(view("c-0"));
         written(&mut server).await.unwrap();
         publisher.leader.send_replace(None);
@@ -380,16 +386,16 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn transient_states_are_throttled_and_stable_states_are_not() {
-        assert_eq!(told_on_the_way(3).await, ["0 a", "1000 c", "1600 Serving"]);
+        assert_eq!(writes_during_join(3).await, ["0 a", "1000 c", "1600 Serving"]);
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_quick_join_publishes_only_its_first_and_last_state() {
-        assert_eq!(told_on_the_way(0).await, ["0 a", "1600 Serving"]);
+        assert_eq!(writes_during_join(0).await, ["0 a", "1600 Serving"]);
     }
 
     /// The time in ms and the reason of each write, for a seat that knows `voters` voters and changes every 400 ms.
-    async fn told_on_the_way(voters: u32) -> Vec<String> {
+    async fn writes_during_join(voters: u32) -> Vec<String> {
         let (publisher, mut server) = publisher();
         let seat = |phase: &str, reason: &str| {
             let seat = serde_json::json!({ "name": "c-0", "phase": phase, "reason": reason, "voters": voters });
@@ -398,7 +404,9 @@ mod tests {
         let start = Instant::now();
         let told = tokio::spawn(async move {
             let mut told = vec![];
-            while let Ok(Some((request, send))) = tokio::time::timeout(PASSING * 9, server.next_request()).await {
+            while let Ok(Some((request, send))) =
+                tokio::time::timeout(TRANSITION_INTERVAL * 9, server.next_request()).await
+            {
                 let body = request.into_body().collect_bytes().await.unwrap();
                 let patch: serde_json::Value = serde_json::from_slice(&body).unwrap();
                 let reason = patch["status"]["seats"][0]["reason"].as_str().unwrap().to_owned();
@@ -443,7 +451,7 @@ mod tests {
             refuse(send);
         }
         assert!(write.await.unwrap().is_err());
-        let later = tokio::time::timeout(AGAIN * 10, server.next_request()).await;
+        let later = tokio::time::timeout(REPEAT_AFTER * 10, server.next_request()).await;
         assert!(later.is_ok_and(|next| next.is_none()));
     }
 

@@ -27,8 +27,8 @@ use super::{Kubernetes, cluster, replacement};
 use crate::net::backoff::Backoff;
 
 /// The initial and maximum backoff before a failed watch is restarted. Jitter can double them.
-const FIRST_PAUSE: Duration = Duration::from_millis(150);
-const LONGEST_PAUSE: Duration = Duration::from_secs(6);
+const MIN_BACKOFF: Duration = Duration::from_millis(150);
+const MAX_BACKOFF: Duration = Duration::from_secs(6);
 
 /// Reads the StatefulSet that owns this pod. The getters return cached values from the last read or watch event.
 #[derive(Debug)]
@@ -212,7 +212,7 @@ impl WorkloadReader {
         let name = self.api.config.names().stateful_set().to_owned();
         let scope = watcher::Config::default().fields(&format!("metadata.name={name}"));
         let mut events = std::pin::pin!(watcher(self.api.stateful_sets.clone(), scope));
-        let mut backoff = Backoff::with_jitter(FIRST_PAUSE, LONGEST_PAUSE);
+        let mut backoff = Backoff::with_jitter(MIN_BACKOFF, MAX_BACKOFF);
         // A deletion while the watch is down produces no event. Only an empty relist reveals it.
         let mut listed = false;
         while let Some(event) = events.next().await {

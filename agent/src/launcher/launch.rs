@@ -41,19 +41,19 @@ use crate::volume::{VolumeLock, wal};
 /// The interval between attempts to lock the volume.
 const LOCK_RETRY: Duration = Duration::from_millis(500);
 /// The initial and maximum backoff before another plan is requested.
-const FIRST_PAUSE: Duration = Duration::from_millis(100);
-const LONGEST_PAUSE: Duration = Duration::from_secs(2);
+const MIN_BACKOFF: Duration = Duration::from_millis(100);
+const MAX_BACKOFF: Duration = Duration::from_secs(2);
 /// If etcd ran for this long, its exit is not a failed start and resets the backoff.
 const LONG_RUN: Duration = Duration::from_secs(10);
 /// How long etcd may take to exit after a signal before it is killed.
-const STOP_PATIENCE: Duration = Duration::from_secs(30);
+const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 /// The shorter timeout for a leaving member. By then it has finished its requests and is removed, so its watchers
 /// should reconnect to another member. The other members have every write that it acknowledged.
-const LEAVE_PATIENCE: Duration = Duration::from_millis(1_000);
+const LEAVE_TIMEOUT: Duration = Duration::from_millis(1_000);
 /// How long the launcher waits for the agent to acknowledge etcd's exit before it exits itself.
-const REPORT_PATIENCE: Duration = Duration::from_secs(1);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long draining continues after the agent disconnects. etcd must be able to serve without an agent.
-const ABSENCE: Duration = Duration::from_secs(10);
+const UNDRAIN_AFTER: Duration = Duration::from_secs(10);
 const KILL: i32 = rustix::process::Signal::KILL.as_raw();
 /// Exit status of an etcd that could not be run, as a shell would report it.
 const COMMAND_NOT_FOUND: u8 = 127;
@@ -104,14 +104,14 @@ pub(crate) async fn run(
         etcd: None,
         preparations: Preparations::default(),
         unreported: None,
-        ask_at: None,
-        backoff: Backoff::new(FIRST_PAUSE, LONGEST_PAUSE),
+        request_at: None,
+        backoff: Backoff::new(MIN_BACKOFF, MAX_BACKOFF),
         leaving: false,
-        ended_to_leave: false,
+        stopped_to_leave: false,
         ended: false,
         undrain_at: None,
         readiness,
-        ending: None,
+        shutdown: None,
         stop: None,
         killed: None,
     };
@@ -134,26 +134,26 @@ struct Launch {
     /// The last exit, until the agent acknowledges it.
     unreported: Option<Exit>,
     /// When to request the next plan. `None` while etcd runs, and after the request.
-    ask_at: Option<Instant>,
+    request_at: Option<Instant>,
     backoff: Backoff,
     /// True if the agent is about to remove this etcd's member.
     leaving: bool,
     /// True if the agent stopped this etcd to leave the cluster. The launcher then keeps running.
-    ended_to_leave: bool,
+    stopped_to_leave: bool,
     /// True from such a stop until etcd starts again.
     ended: bool,
     /// When draining stops, unless an agent reconnects first.
     undrain_at: Option<Instant>,
     readiness: watch::Sender<Readiness>,
     /// Set once a shutdown is requested. The launcher then exits after etcd.
-    ending: Option<Ending>,
+    shutdown: Option<Shutdown>,
     stop: Option<GracefulStop>,
     killed: Option<KillCause>,
 }
 
 /// What requested the shutdown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Ending {
+enum Shutdown {
     /// This signal, usually from the kubelet.
     Signal(i32),
     /// The agent. The launcher then exits with 0, whatever etcd's exit status.
@@ -166,16 +166,16 @@ struct RunningEtcd {
     order: StartOrder,
     since: Instant,
     /// The deadline for creating a WAL, after which the process is stopped.
-    log_by: Option<Instant>,
+    wal_deadline: Option<Instant>,
     tail: Tail,
 }
 
 impl Launch {
     async fn run(&mut self, signals: &mut mpsc::UnboundedReceiver<SignalKind>, mut children: Signal) -> u8 {
         loop {
-            let log_by = self.etcd.as_ref().and_then(|etcd| etcd.log_by);
+            let wal_deadline = self.etcd.as_ref().and_then(|etcd| etcd.wal_deadline);
             let stop = self.stop.as_ref().map(|stop| stop.due);
-            let dues = [self.lock_retry, self.ask_at, stop, self.undrain_at, log_by];
+            let dues = [self.lock_retry, self.request_at, stop, self.undrain_at, wal_deadline];
             let due = dues.into_iter().flatten().min();
             let status = tokio::select! {
                 Some(event) = self.events.recv() => self.handle(event).await,
@@ -201,39 +201,39 @@ impl Launch {
         if self.lock_retry.is_some_and(|at| at <= now) {
             self.try_lock(now);
         }
-        if self.ask_at.is_some_and(|at| at <= now) {
-            self.ask_at = None;
-            self.ask();
+        if self.request_at.is_some_and(|at| at <= now) {
+            self.request_at = None;
+            self.request_plan();
         }
         if self.undrain_at.is_some_and(|at| at <= now) {
             self.undrain_at = None;
             self.readiness.send_modify(|readiness| readiness.draining = false);
         }
-        self.end_without_log(now);
-        if let (Some(etcd), Some(cause)) = (&self.etcd, self.stop.as_mut().and_then(|stop| stop.look(now))) {
-            cause.log(self.ended_to_leave);
+        self.stop_if_no_wal(now);
+        if let (Some(etcd), Some(cause)) = (&self.etcd, self.stop.as_mut().and_then(|stop| stop.check(now))) {
+            cause.log(self.stopped_to_leave);
             child::kill(etcd.pid, KILL);
             (self.stop, self.killed) = (None, Some(cause));
         }
     }
 
     /// Signals etcd to shut down, and schedules a kill in case it takes too long.
-    fn stop_etcd(&mut self, signal: SignalKind, patience: Duration) {
+    fn stop_etcd(&mut self, signal: SignalKind, grace_period: Duration) {
         let Some(etcd) = &self.etcd else { return };
-        self.readiness.send_modify(Readiness::note_end);
-        let deadline = Instant::now() + patience;
+        self.readiness.send_modify(Readiness::note_stopping);
+        let deadline = Instant::now() + grace_period;
         let begin = || GracefulStop::new(etcd.pid, &etcd.order.data_dir, deadline);
-        self.stop.get_or_insert_with(begin).hurry(deadline);
+        self.stop.get_or_insert_with(begin).shorten_deadline(deadline);
         child::kill(etcd.pid, signal.as_raw_value());
     }
 
     /// Stops an etcd that has not created its WAL by the deadline. etcd first requests each member's version without a
     /// timeout, and hangs if a member's node has died in the meantime.
-    fn end_without_log(&mut self, now: Instant) {
+    fn stop_if_no_wal(&mut self, now: Instant) {
         let Some(etcd) = &mut self.etcd else { return };
-        if etcd.log_by.take_if(|at| *at <= now).is_some() && !wal::has_wal(&etcd.order.data_dir).unwrap_or(true) {
+        if etcd.wal_deadline.take_if(|at| *at <= now).is_some() && !wal::has_wal(&etcd.order.data_dir).unwrap_or(true) {
             tracing::warn!("etcd is blocked on another member and has no WAL yet; restarting it");
-            self.stop_etcd(SignalKind::terminate(), STOP_PATIENCE);
+            self.stop_etcd(SignalKind::terminate(), STOP_TIMEOUT);
         }
     }
 
@@ -256,13 +256,13 @@ impl Launch {
             Lock::Taken => tracing::info!("waiting for another process to release the volume lock"),
             Lock::Failed { why } => tracing::warn!("waiting for the volume lock: {why}"),
         }
-        if self.ask_at.is_none() {
-            self.ask();
+        if self.request_at.is_none() {
+            self.request_plan();
         }
     }
 
-    fn ask(&self) {
-        if self.etcd.is_none() && self.ending.is_none() {
+    fn request_plan(&self) {
+        if self.etcd.is_none() && self.shutdown.is_none() {
             self.send(ToAgent::AskPlan {
                 lock: self.lock_state.clone(),
             });
@@ -281,33 +281,33 @@ impl Launch {
             LinkEvent::Connected(link) => {
                 self.link = Some(link);
                 self.undrain_at = None;
-                self.greet();
+                self.send_hello();
             }
             LinkEvent::Lost => {
                 self.link = None;
                 let drained = self.readiness.borrow().draining;
-                self.undrain_at = drained.then(|| Instant::now() + ABSENCE);
+                self.undrain_at = drained.then(|| Instant::now() + UNDRAIN_AFTER);
             }
             LinkEvent::Message(FromAgent::Start(order)) => {
-                if self.etcd.is_some() || self.lock.is_none() || self.ending.is_some() {
+                if self.etcd.is_some() || self.lock.is_none() || self.shutdown.is_some() {
                     tracing::warn!(order.plan, "ignoring an unrequested start plan");
                     return None;
                 }
-                self.ask_at = None;
+                self.request_at = None;
                 return self.start(order).await;
             }
             LinkEvent::Message(FromAgent::Prepare(order)) => self.preparations.start(&self.config.etcd, order),
             LinkEvent::Message(FromAgent::Stop) => {
-                self.ending = Some(Ending::Agent);
+                self.shutdown = Some(Shutdown::Agent);
                 if self.etcd.is_none() {
                     return Some(0);
                 }
-                self.stop_etcd(SignalKind::terminate(), STOP_PATIENCE);
+                self.stop_etcd(SignalKind::terminate(), STOP_TIMEOUT);
             }
             LinkEvent::Message(FromAgent::End) => {
                 if self.etcd.is_some() {
-                    (self.ended_to_leave, self.ended) = (true, true);
-                    self.stop_etcd(SignalKind::terminate(), LEAVE_PATIENCE);
+                    (self.stopped_to_leave, self.ended) = (true, true);
+                    self.stop_etcd(SignalKind::terminate(), LEAVE_TIMEOUT);
                 }
             }
             LinkEvent::Message(FromAgent::Drain { drain }) => {
@@ -322,7 +322,7 @@ impl Launch {
         None
     }
 
-    fn greet(&self) {
+    fn send_hello(&self) {
         let state = match &self.etcd {
             Some(etcd) => Activity::Running {
                 pid: etcd.pid.as_raw_pid() as u32,
@@ -344,8 +344,8 @@ impl Launch {
         if let Some(exit) = &self.unreported {
             self.send(ToAgent::Exited(exit.clone()));
         }
-        if self.ask_at.is_none() {
-            self.ask();
+        if self.request_at.is_none() {
+            self.request_plan();
         }
     }
 
@@ -354,10 +354,10 @@ impl Launch {
         let ends = ends.contains(&kind);
         match &self.etcd {
             Some(_) if ends => {
-                self.ending.get_or_insert(Ending::Signal(kind.as_raw_value()));
+                self.shutdown.get_or_insert(Shutdown::Signal(kind.as_raw_value()));
                 // etcd has been seen to take 2 min to exit. Killing it is safe, because acknowledged writes are on
                 // disk.
-                self.stop_etcd(kind, STOP_PATIENCE);
+                self.stop_etcd(kind, STOP_TIMEOUT);
             }
             Some(etcd) => child::kill(etcd.pid, kind.as_raw_value()),
             None => return ends.then_some(0),
@@ -393,7 +393,7 @@ impl Launch {
         self.etcd = Some(RunningEtcd {
             pid,
             since: Instant::now(),
-            log_by: order.log_within.map(|time| Instant::now() + time),
+            wal_deadline: order.log_within.map(|time| Instant::now() + time),
             order,
             tail,
         });
@@ -422,8 +422,8 @@ impl Launch {
         let kept = etcd.tail.finish().await;
         let mut order = etcd.order;
         match order.restore.take() {
-            Some(restore) if ended == Ended::Code(0) && self.ending.is_none() && !self.ended_to_leave => {
-                match programs::take_over(&restore, &order.data_dir) {
+            Some(restore) if ended == Ended::Code(0) && self.shutdown.is_none() && !self.stopped_to_leave => {
+                match programs::install_restored(&restore, &order.data_dir) {
                     Ok(()) => self.start(order).await,
                     Err(error) => self.not_started(order.plan, &error, &order.data_dir).await,
                 }
@@ -446,21 +446,21 @@ impl Launch {
             had_wal,
         };
         self.send(ToAgent::Exited(exit.clone()));
-        let meant = std::mem::take(&mut self.ended_to_leave);
+        let meant = std::mem::take(&mut self.stopped_to_leave);
         let left = meant || (self.leaving && exit.code == Some(0));
         self.leaving = false;
         self.unreported = Some(exit);
-        if (had_wal && !left) || self.ending.is_some() {
-            _ = timeout(REPORT_PATIENCE, self.report()).await;
-            return Some(match (self.ending, ended) {
-                (Some(Ending::Agent), _) => 0,
+        if (had_wal && !left) || self.shutdown.is_some() {
+            _ = timeout(REPORT_TIMEOUT, self.report()).await;
+            return Some(match (self.shutdown, ended) {
+                (Some(Shutdown::Agent), _) => 0,
                 // After a clean shutdown, etcd re-raises the signal. As PID 1 it would exit with 0 instead.
-                (Some(Ending::Signal(sent)), Some(Ended::Signal(signal))) if sent == signal => 0,
+                (Some(Shutdown::Signal(sent)), Some(Ended::Signal(signal))) if sent == signal => 0,
                 (_, ended) => ended.map_or(COMMAND_NOT_FOUND, Ended::status),
             });
         }
         let pause = if meant { Duration::ZERO } else { self.backoff.pause() };
-        self.ask_at = Some(Instant::now() + pause);
+        self.request_at = Some(Instant::now() + pause);
         None
     }
 
@@ -470,7 +470,7 @@ impl Launch {
             match self.events.recv().await {
                 Some(LinkEvent::Connected(link)) => {
                     self.link = Some(link);
-                    self.greet();
+                    self.send_hello();
                 }
                 Some(LinkEvent::Message(FromAgent::Noted { plan })) => {
                     self.unreported.take_if(|exit| exit.plan == plan);

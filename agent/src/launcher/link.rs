@@ -10,8 +10,8 @@ use tokio::time::sleep;
 use crate::net::backoff::Backoff;
 use crate::socket::protocol::{self, FromAgent, Lines, ToAgent};
 
-const FIRST_PAUSE: Duration = Duration::from_millis(20);
-const LONGEST_PAUSE: Duration = Duration::from_millis(500);
+const MIN_BACKOFF: Duration = Duration::from_millis(20);
+const MAX_BACKOFF: Duration = Duration::from_millis(500);
 
 /// Changes of the connection, and messages on it.
 #[derive(Debug)]
@@ -24,19 +24,19 @@ pub(crate) enum LinkEvent {
 
 /// Connects and reconnects until the receiver of `events` is dropped.
 pub(crate) async fn keep_connected(socket: PathBuf, events: mpsc::Sender<LinkEvent>) {
-    let mut backoff = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
-    let mut said = false;
+    let mut backoff = Backoff::new(MIN_BACKOFF, MAX_BACKOFF);
+    let mut logged = false;
     while !events.is_closed() {
         match UnixStream::connect(&socket).await {
             Ok(stream) => {
-                said = false;
-                if talk(stream, &events).await {
+                logged = false;
+                if relay(stream, &events).await {
                     backoff.reset();
                 }
                 _ = events.send(LinkEvent::Lost).await;
             }
-            Err(error) if !said => {
-                said = true;
+            Err(error) if !logged => {
+                logged = true;
                 tracing::info!("waiting for the agent at {}: {error}", socket.display());
             }
             Err(_) => {}
@@ -46,26 +46,26 @@ pub(crate) async fn keep_connected(socket: PathBuf, events: mpsc::Sender<LinkEve
 }
 
 /// Relays messages in both directions until the connection closes. Returns true if the agent sent any.
-async fn talk(stream: UnixStream, events: &mpsc::Sender<LinkEvent>) -> bool {
+async fn relay(stream: UnixStream, events: &mpsc::Sender<LinkEvent>) -> bool {
     let (from, mut to) = stream.into_split();
     let mut lines = Lines::new(from);
     let (sender, mut messages) = mpsc::unbounded_channel();
-    let mut heard = false;
+    let mut received = false;
     if events.send(LinkEvent::Connected(sender)).await.is_err() {
-        return heard;
+        return received;
     }
     loop {
         tokio::select! {
             message = lines.next() => {
-                let Some(message) = message else { return heard };
-                heard = true;
+                let Some(message) = message else { return received };
+                received = true;
                 if events.send(LinkEvent::Message(message)).await.is_err() {
-                    return heard;
+                    return received;
                 }
             }
             Some(message) = messages.recv() => {
                 if protocol::send(&mut to, &message).await.is_err() {
-                    return heard;
+                    return received;
                 }
             }
         }

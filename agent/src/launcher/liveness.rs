@@ -18,21 +18,21 @@ use muster_http::{Answer, StatusCode};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::readiness::{Readiness, says_ok};
+use super::readiness::{Readiness, is_healthy};
 
 /// The polling intervals for a healthy etcd if the kubelet does not probe, and for an unresponsive etcd.
-const ASK_LATE: Duration = Duration::from_secs(15);
-const ASK_SOON: Duration = Duration::from_secs(1);
+const MAX_INTERVAL: Duration = Duration::from_secs(15);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The polling interval while etcd starts.
-const ASK_AT_ONCE: Duration = Duration::from_millis(100);
+const STARTUP_INTERVAL: Duration = Duration::from_millis(100);
 /// The timeout of `/livez`. The check reads the store, and a disk can be slow for a while.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
+const CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long etcd counts as alive after a successful check. This exceeds the gap between two slow responses. The kubelet
 /// then probes 6 more times, 10 s apart.
-const SILENCE: Duration = Duration::from_secs(45);
+const UNRESPONSIVE_TIMEOUT: Duration = Duration::from_secs(45);
 /// How long the copy may stay unchanged before defragmentation is considered stalled. etcd syncs the copy every 10,000
 /// keys, and finally reads all of it from disk. This allows for 8 GB, etcd's recommended maximum, at 30 MB/s.
-const STANDSTILL: Duration = Duration::from_secs(300);
+const STALL_TIMEOUT: Duration = Duration::from_secs(300);
 /// The prefix of the copy's file name in all etcd releases. The rest is random.
 const COPY: &str = "db.tmp";
 
@@ -41,7 +41,7 @@ type Copies = Vec<(OsString, u64, Option<SystemTime>)>;
 
 /// The evidence that the running etcd is alive.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(super) struct SignsOfLife {
+pub(super) struct Liveness {
     /// The time of the last successful check.
     answered: Option<Instant>,
     /// The copies as last seen since etcd stopped responding.
@@ -50,7 +50,7 @@ pub(super) struct SignsOfLife {
     worked: Option<Instant>,
 }
 
-impl SignsOfLife {
+impl Liveness {
     /// Records a check: `None` if it succeeded, or else the current copies.
     fn note(&mut self, silent_with: Option<Copies>, now: Instant) {
         match silent_with {
@@ -67,9 +67,9 @@ impl SignsOfLife {
     }
 
     /// Whether etcd has responded or made progress recently.
-    fn last(&self, now: Instant) -> bool {
+    fn is_alive(&self, now: Instant) -> bool {
         let within = |at: Option<Instant>, time| at.is_some_and(|at| now.duration_since(at) < time);
-        within(self.answered, SILENCE) || within(self.worked, STANDSTILL)
+        within(self.answered, UNRESPONSIVE_TIMEOUT) || within(self.worked, STALL_TIMEOUT)
     }
 
     /// True once a check has succeeded.
@@ -90,7 +90,7 @@ impl SignsOfLife {
         let why = match runs {
             // A joining member may wait days for an unhealthy cluster.
             _ if !self.has_started() => return Answer::text(StatusCode::OK, "etcd has not started yet\n"),
-            true if self.last(now) => return Answer::text(StatusCode::OK, "ok\n"),
+            true if self.is_alive(now) => return Answer::text(StatusCode::OK, "ok\n"),
             true => "etcd is not responding and is not being defragmented",
             false => "etcd is not running",
         };
@@ -99,7 +99,7 @@ impl SignsOfLife {
 }
 
 /// Checks etcd after each liveness probe, and tracks its copies while it is unresponsive. Runs until dropped.
-pub(super) async fn watch(mut etcd: watch::Receiver<Readiness>, life: &watch::Sender<SignsOfLife>, probed: &Notify) {
+pub(super) async fn watch(mut etcd: watch::Receiver<Readiness>, life: &watch::Sender<Liveness>, probed: &Notify) {
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
     let mut kept = None;
     while let Ok(run) = etcd
@@ -107,13 +107,13 @@ pub(super) async fn watch(mut etcd: watch::Receiver<Readiness>, life: &watch::Se
         .await
         .map(|now| now.runs.clone())
     {
-        let answers = says_ok(address, "/livez", ANSWER_TIMEOUT, &mut kept).await;
+        let answers = is_healthy(address, "/livez", CHECK_TIMEOUT, &mut kept).await;
         let written = run.as_deref().filter(|_| !answers).map(copies);
         life.send_modify(|life| life.note(written, Instant::now()));
         match answers {
-            true => _ = timeout(ASK_LATE, probed.notified()).await,
-            false if life.borrow().has_started() => sleep(ASK_SOON).await,
-            false => sleep(ASK_AT_ONCE).await,
+            true => _ = timeout(MAX_INTERVAL, probed.notified()).await,
+            false if life.borrow().has_started() => sleep(RETRY_INTERVAL).await,
+            false => sleep(STARTUP_INTERVAL).await,
         }
     }
 }
@@ -143,28 +143,28 @@ mod tests {
     }
 
     /// The state after a successful check, and the time of that check.
-    fn healthy() -> (SignsOfLife, Instant) {
-        let (mut life, now) = (SignsOfLife::default(), Instant::now());
-        assert!(!life.last(now));
+    fn healthy() -> (Liveness, Instant) {
+        let (mut life, now) = (Liveness::default(), Instant::now());
+        assert!(!life.is_alive(now));
         life.note(None, now);
         (life, now)
     }
 
     #[test]
     fn a_container_whose_etcd_has_yet_to_start_is_alive_however_long_that_takes() {
-        let (mut life, now) = (SignsOfLife::default(), Instant::now());
+        let (mut life, now) = (Liveness::default(), Instant::now());
         life.note(Some(vec![]), now);
         for runs in [false, true] {
-            assert_eq!(life.answer(runs, now + 10 * STANDSTILL).status, StatusCode::OK);
+            assert_eq!(life.answer(runs, now + 10 * STALL_TIMEOUT).status, StatusCode::OK);
         }
     }
 
     #[test]
     fn an_unresponsive_etcd_fails_liveness_unless_it_defragments() {
         let (mut life, now) = healthy();
-        let late = now + SILENCE;
+        let late = now + UNRESPONSIVE_TIMEOUT;
         life.note(Some(vec![]), late - MOMENT);
-        assert!(life.last(late - MOMENT) && !life.last(late));
+        assert!(life.is_alive(late - MOMENT) && !life.is_alive(late));
         life.note(None, late);
         let status = |runs| life.answer(runs, late).status;
         assert_eq!(
@@ -177,24 +177,24 @@ mod tests {
     fn an_unresponsive_etcd_is_alive_while_defragmentation_progresses() {
         let (mut life, mut now) = healthy();
         for size in 1..100 {
-            now += STANDSTILL - MOMENT;
-            assert!(size == 1 || life.last(now), "{size}");
+            now += STALL_TIMEOUT - MOMENT;
+            assert!(size == 1 || life.is_alive(now), "{size}");
             life.note(copy(size), now);
         }
-        now += STANDSTILL - MOMENT;
+        now += STALL_TIMEOUT - MOMENT;
         life.note(Some(vec![]), now);
-        now += STANDSTILL - MOMENT;
+        now += STALL_TIMEOUT - MOMENT;
         life.note(Some(vec![]), now);
-        assert!(life.last(now) && !life.last(now + MOMENT));
+        assert!(life.is_alive(now) && !life.is_alive(now + MOMENT));
     }
 
     #[test]
     fn a_stale_copy_does_not_keep_etcd_alive() {
         let (mut life, now) = healthy();
-        for seconds in 0..STANDSTILL.as_secs() {
+        for seconds in 0..STALL_TIMEOUT.as_secs() {
             life.note(copy(7), now + Duration::from_secs(seconds));
         }
-        assert!(!life.last(now + STANDSTILL));
+        assert!(!life.is_alive(now + STALL_TIMEOUT));
     }
 
     #[test]

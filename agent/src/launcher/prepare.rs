@@ -109,7 +109,7 @@ fn make(etcd: &Path, order: &PrepareOrder, memory: &Memory, tail: &mut Option<Ta
         *tail = output;
         return Err(io::Error::other(format!("etcdutl failed ({status})")));
     }
-    programs::take_over(&order.restore, &order.data_dir)
+    programs::install_restored(&order.restore, &order.data_dir)
 }
 
 /// Checks that the order is not canceled, the rest of the copy fits on the volume, and `more` bytes of memory are free.

@@ -9,14 +9,14 @@ use tokio::net::TcpListener;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::liveness::{self, SignsOfLife};
+use super::liveness::{self, Liveness};
 use super::readiness::{self, Readiness};
 
 /// How long a probe is held open for a change: etcd becoming started, ready or not ready. The kubelet would probe again
 /// only after 1 s, and a leaving member serves until no Service sends it clients.
-const NEWS: Duration = Duration::from_millis(900);
+const PROBE_HOLD: Duration = Duration::from_millis(900);
 /// The interval before binding a port that is in use is retried.
-const BIND_PAUSE: Duration = Duration::from_secs(1);
+const BIND_RETRY: Duration = Duration::from_secs(1);
 
 /// Polls etcd and serves the probes on `port`, until the future is dropped.
 pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
@@ -24,7 +24,7 @@ pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
     let listener = listen(port).await;
     let probed = Arc::new(Notify::new());
     let probe = probed.clone();
-    let (life, life_probed) = (watch::Sender::<SignsOfLife>::default(), Arc::new(Notify::new()));
+    let (life, life_probed) = (watch::Sender::<Liveness>::default(), Arc::new(Notify::new()));
     let (signs, life_probe) = (life.subscribe(), life_probed.clone());
     let known_as_ready = Arc::new(AtomicBool::new(false));
     let answer = move |path: &str| {
@@ -38,12 +38,12 @@ pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
             match asked.as_str() {
                 "/livez" => signs.borrow().answer(answers.borrow().runs.is_some(), Instant::now()),
                 "/startz" => {
-                    _ = timeout(NEWS, signs.wait_for(SignsOfLife::has_started)).await;
+                    _ = timeout(PROBE_HOLD, signs.wait_for(Liveness::has_started)).await;
                     signs.borrow().answer_start()
                 }
                 _ => {
                     let known = known_as_ready.load(Ordering::Relaxed);
-                    _ = timeout(NEWS, answers.wait_for(|now| now.is_ready() != known)).await;
+                    _ = timeout(PROBE_HOLD, answers.wait_for(|now| now.is_ready() != known)).await;
                     known_as_ready.store(answers.borrow().is_ready(), Ordering::Relaxed);
                     answers.borrow().answer()
                 }
@@ -52,23 +52,23 @@ pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
     };
     tokio::select! {
         () = liveness::watch(readiness.subscribe(), &life, &life_probed) => {}
-        () = readiness::ask(readiness, &probed) => {}
+        () = readiness::poll(readiness, &probed) => {}
         never = muster_http::serve_in_time(listener, answer) => match never {},
     }
 }
 
 /// Listens on all addresses, dual-stack if possible.
 async fn listen(port: u16) -> TcpListener {
-    let mut said = false;
+    let mut logged = false;
     loop {
         for address in [Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()] {
             match TcpListener::bind(SocketAddr::new(address, port)).await {
                 Ok(listener) => return listener,
-                Err(error) if !said => tracing::error!(%error, "cannot listen on port {port}"),
+                Err(error) if !logged => tracing::error!(%error, "cannot listen on port {port}"),
                 Err(_) => {}
             }
         }
-        said = true;
-        sleep(BIND_PAUSE).await;
+        logged = true;
+        sleep(BIND_RETRY).await;
     }
 }

@@ -18,7 +18,7 @@ const NOT_FOUND: u8 = 127;
 
 /// Runs the `muster-launcher` subcommand that the command line names.
 #[must_use]
-pub fn run_beside_etcd() -> ExitCode {
+pub fn run_launcher() -> ExitCode {
     let variable = |name: &str| std::env::var(name).unwrap_or_default();
     let format = match variable("MUSTER_LOG_FORMAT").as_str() {
         "json" => logs::LogFormat::Json,
@@ -33,7 +33,7 @@ fn run() -> anyhow::Result<ExitCode> {
     match std::env::args().nth(1).as_deref() {
         Some("launch") => return Ok(runtime::run(launch(config))??.into()),
         Some("--version") => println!("muster-launcher {}", env!("CARGO_PKG_VERSION")),
-        Some("leave") => runtime::run(hook::play(config.etcd))?,
+        Some("leave") => runtime::run(hook::run_hook(config.etcd))?,
         Some("etcdctl") => {
             eprintln!("{}", etcdctl::exec(&config.etcd, std::env::args_os().skip(2)));
             return Ok(NOT_FOUND.into());

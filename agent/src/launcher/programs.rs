@@ -68,7 +68,7 @@ pub(super) fn run(command: &mut Command) -> io::Result<Child> {
 /// # Errors
 /// The sync failed, or `data_dir` has other data. etcd must not start then, because it would bootstrap an empty
 /// cluster.
-pub(super) fn take_over(restore: &RestoreOrder, data_dir: &Path) -> io::Result<()> {
+pub(super) fn install_restored(restore: &RestoreOrder, data_dir: &Path) -> io::Result<()> {
     sync_all(&restore.made)?;
     fs::rename(&restore.made, data_dir)?;
     data_dir.parent().map_or(Ok(()), |root| File::open(root)?.sync_all())

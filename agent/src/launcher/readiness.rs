@@ -15,15 +15,15 @@ use tokio::net::TcpStream;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::net::http_get::{HttpConnection, ask_for};
+use crate::net::http_get::{HttpConnection, send_get};
 
 /// The polling interval while etcd is not ready.
-const ASK_SOON: Duration = Duration::from_millis(100);
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// The minimum and maximum polling interval while etcd is ready.
-const ASK: Duration = Duration::from_millis(900);
-const ASK_LATE: Duration = Duration::from_secs(5);
+const MIN_INTERVAL: Duration = Duration::from_millis(900);
+const MAX_INTERVAL: Duration = Duration::from_secs(5);
 /// The timeout of `/readyz`, which reads the store.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
+const CHECK_TIMEOUT: Duration = Duration::from_secs(4);
 /// The number of consecutive failed checks that are tolerated, so that a slow disk does not turn all clients away.
 const MISSES: u8 = 2;
 
@@ -36,7 +36,7 @@ pub(crate) struct Readiness {
     pub(crate) draining: bool,
     /// True if etcd is shutting down. It still responds for a while, but must get no new clients, even without
     /// draining.
-    ends: bool,
+    stopping: bool,
     /// True if etcd has reported ready, and has not failed too many checks since.
     ready: bool,
     misses: u8,
@@ -45,16 +45,16 @@ pub(crate) struct Readiness {
 impl Readiness {
     /// Records that etcd has started with this data directory, or has exited. Either resets its readiness.
     pub(crate) fn note_run(&mut self, runs: Option<PathBuf>) {
-        (self.runs, self.ready, self.misses, self.ends) = (runs, false, 0, false);
+        (self.runs, self.ready, self.misses, self.stopping) = (runs, false, 0, false);
     }
 
     /// Records that etcd was signaled to shut down.
-    pub(super) fn note_end(&mut self) {
-        self.ends = true;
+    pub(super) fn note_stopping(&mut self) {
+        self.stopping = true;
     }
 
     /// Records the result of a check.
-    fn note_answer(&mut self, ready: bool) {
+    fn note_check(&mut self, ready: bool) {
         if ready {
             (self.ready, self.misses) = (true, 0);
         } else {
@@ -64,14 +64,14 @@ impl Readiness {
     }
 
     pub(super) fn is_ready(&self) -> bool {
-        self.runs.is_some() && !self.draining && !self.ends && self.ready
+        self.runs.is_some() && !self.draining && !self.stopping && self.ready
     }
 
     pub(super) fn answer(&self) -> Answer {
         let why = match self {
             Self { runs: None, .. } => "etcd is not running",
             Self { draining: true, .. } => "draining: the member is leaving or the pod is terminating",
-            Self { ends: true, .. } => "etcd is shutting down",
+            Self { stopping: true, .. } => "etcd is shutting down",
             Self { ready: false, .. } => "etcd does not report ready",
             _ => return Answer::text(StatusCode::OK, "ok\n"),
         };
@@ -80,7 +80,7 @@ impl Readiness {
 }
 
 /// Polls etcd's readiness until the future is dropped.
-pub(super) async fn ask(readiness: watch::Sender<Readiness>, probed: &Notify) {
+pub(super) async fn poll(readiness: watch::Sender<Readiness>, probed: &Notify) {
     let etcd = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
     let mut changes = readiness.subscribe();
     let mut kept = None;
@@ -89,44 +89,49 @@ pub(super) async fn ask(readiness: watch::Sender<Readiness>, probed: &Notify) {
             return;
         }
         let was_ready = readiness.borrow().ready;
-        let ready = says_ready(etcd, was_ready, &mut kept).await;
-        readiness.send_modify(|now| now.note_answer(ready && now.runs.is_some()));
+        let ready = check_ready(etcd, was_ready, &mut kept).await;
+        readiness.send_modify(|now| now.note_check(ready && now.runs.is_some()));
         if readiness.borrow().ready {
             // Check right after the kubelet's probe, which wakes this process every second anyway. The next probe gets
             // the result.
             let asked = Instant::now();
             let next = async {
-                while asked.elapsed() < ASK {
+                while asked.elapsed() < MIN_INTERVAL {
                     probed.notified().await;
                 }
             };
-            _ = timeout(ASK_LATE, next).await;
+            _ = timeout(MAX_INTERVAL, next).await;
         } else {
-            sleep(ASK_SOON).await;
+            sleep(RETRY_INTERVAL).await;
         }
     }
 }
 
 /// Checks `/readyz`, and confirms a first success with a second request. A joining etcd can pass the non-learner check
 /// before it knows any members, then wait for its linearizable read, and so report ready as a learner.
-async fn says_ready(etcd: SocketAddr, was_ready: bool, kept: &mut Option<HttpConnection>) -> bool {
-    says_ok(etcd, "/readyz", ANSWER_TIMEOUT, kept).await
-        && (was_ready || says_ok(etcd, "/readyz", ANSWER_TIMEOUT, kept).await)
+async fn check_ready(etcd: SocketAddr, was_ready: bool, kept: &mut Option<HttpConnection>) -> bool {
+    is_healthy(etcd, "/readyz", CHECK_TIMEOUT, kept).await
+        && (was_ready || is_healthy(etcd, "/readyz", CHECK_TIMEOUT, kept).await)
 }
 
 /// Whether a health endpoint of etcd returns 200 before the timeout.
-pub(super) async fn says_ok(etcd: SocketAddr, path: &str, within: Duration, kept: &mut Option<HttpConnection>) -> bool {
-    matches!(timeout(within, ask_etcd(etcd, path, kept)).await, Ok(Ok(true)))
+pub(super) async fn is_healthy(
+    etcd: SocketAddr,
+    path: &str,
+    within: Duration,
+    kept: &mut Option<HttpConnection>,
+) -> bool {
+    matches!(timeout(within, get_health(etcd, path, kept)).await, Ok(Ok(true)))
 }
 
 /// Requests a health endpoint, and reuses the last connection if it is still open. A new connection every second would
 /// cost both sides more than the request.
-async fn ask_etcd(etcd: SocketAddr, path: &str, kept: &mut Option<HttpConnection>) -> anyhow::Result<bool> {
+async fn get_health(etcd: SocketAddr, path: &str, kept: &mut Option<HttpConnection>) -> anyhow::Result<bool> {
     let mut connection = match kept.take().filter(HttpConnection::is_ready) {
         Some(kept) => kept,
         None => HttpConnection::open(TcpStream::connect(etcd).await?).await?,
     };
-    let answer = ask_for(&mut connection, etcd, path).await?;
+    let answer = send_get(&mut connection, etcd, path).await?;
     *kept = Some(connection);
     Ok(answer.status() == StatusCode::OK)
 }
@@ -151,16 +156,16 @@ mod tests {
     fn readiness_tolerates_two_failed_checks() {
         let mut readiness = Readiness::default();
         readiness.note_run(Some("data".into()));
-        readiness.note_answer(false);
+        readiness.note_check(false);
         assert!(!is_ready(&readiness));
-        readiness.note_answer(true);
+        readiness.note_check(true);
         for _ in 0..MISSES {
-            readiness.note_answer(false);
+            readiness.note_check(false);
             assert!(is_ready(&readiness));
         }
-        readiness.note_answer(false);
+        readiness.note_check(false);
         assert!(!is_ready(&readiness));
-        readiness.note_answer(true);
+        readiness.note_check(true);
         assert!(is_ready(&readiness));
     }
 
@@ -168,13 +173,13 @@ mod tests {
     fn a_pod_is_not_ready_while_it_drains_or_etcd_stops() {
         let mut readiness = Readiness::default();
         readiness.note_run(Some("data".into()));
-        readiness.note_answer(true);
+        readiness.note_check(true);
         readiness.draining = true;
         assert!(!is_ready(&readiness));
         readiness.draining = false;
         assert!(is_ready(&readiness));
-        readiness.note_end();
-        readiness.note_answer(true);
+        readiness.note_stopping();
+        readiness.note_check(true);
         assert!(!is_ready(&readiness));
         readiness.note_run(None);
         assert!(!is_ready(&readiness));
@@ -197,7 +202,7 @@ mod tests {
                 }
                 tokio::task::yield_now().await;
             };
-            let asked = ask_for(&mut connection, address, "/readyz");
+            let asked = send_get(&mut connection, address, "/readyz");
             let changes = async {
                 sleep(Duration::from_millis(50)).await;
                 readiness.send_modify(change);
@@ -207,7 +212,7 @@ mod tests {
         };
         let ready = ask_while(|now| {
             now.note_run(Some("data".into()));
-            now.note_answer(true);
+            now.note_check(true);
         });
         assert_eq!(ready.await, StatusCode::OK);
         let drained = ask_while(|now| now.draining = true);
@@ -228,7 +233,7 @@ mod tests {
         tokio::spawn(muster_http::serve_over(listener, accept, answer));
         let mut kept = None;
         for _ in 0..3 {
-            assert!(ask_etcd(etcd, "/readyz", &mut kept).await.unwrap());
+            assert!(get_health(etcd, "/readyz", &mut kept).await.unwrap());
         }
         assert_eq!(made.load(Ordering::SeqCst), 1);
         // etcd has restarted.
@@ -236,9 +241,9 @@ mod tests {
         let ending = TcpStream::connect(gone.local_addr().unwrap()).await.unwrap();
         drop(gone);
         let mut ended = HttpConnection::open(ending).await.unwrap();
-        _ = ask_for(&mut ended, etcd, "/readyz").await;
+        _ = send_get(&mut ended, etcd, "/readyz").await;
         kept = Some(ended);
-        assert!(ask_etcd(etcd, "/readyz", &mut kept).await.unwrap());
+        assert!(get_health(etcd, "/readyz", &mut kept).await.unwrap());
         assert_eq!(made.load(Ordering::SeqCst), 2);
     }
 
@@ -253,7 +258,7 @@ mod tests {
                 false => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "[-]non_learner failed"),
             };
             tokio::spawn(muster_http::serve(listener, answer));
-            assert_eq!(says_ready(etcd, was_ready, &mut None).await, ready, "{yeses}");
+            assert_eq!(check_ready(etcd, was_ready, &mut None).await, ready, "{yeses}");
         }
     }
 }

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::requests;
 
 /// The interval between checks of etcd's open files.
-const LOOK: Duration = Duration::from_millis(10);
+const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// An etcd shutdown in progress.
 #[derive(Debug)]
@@ -60,18 +60,18 @@ impl GracefulStop {
             data_dir,
             deadline,
             requests: JoinSet::from_iter([requests::finished()]),
-            due: Instant::now() + LOOK,
+            due: Instant::now() + CHECK_INTERVAL,
         }
     }
 
     /// Brings the deadline forward, if `deadline` is earlier.
-    pub(super) fn hurry(&mut self, deadline: Instant) {
+    pub(super) fn shorten_deadline(&mut self, deadline: Instant) {
         self.deadline = self.deadline.min(deadline);
     }
 
     /// Checks whether etcd should be killed now.
-    pub(super) fn look(&mut self, now: Instant) -> Option<KillCause> {
-        self.due = now + LOOK;
+    pub(super) fn check(&mut self, now: Instant) -> Option<KillCause> {
+        self.due = now + CHECK_INTERVAL;
         match &self.data_dir {
             // Check twice: listing open files is not atomic, and the WAL may just have moved to a new segment.
             Some(dir) if (0..2).all(|_| holds(self.pid, dir) == Some(false)) => Some(KillCause::Done),

@@ -11,7 +11,7 @@ use tokio::net::{TcpStream, ToSocketAddrs};
 
 /// The maximum size of a response body. The largest is etcd's metrics: up to 180 kB, or more with
 /// `--metrics=extensive`.
-const LONGEST: usize = 512 * 1024;
+const MAX_BODY_BYTES: usize = 512 * 1024;
 
 pub(crate) type HttpConnection = Connection<Empty<Bytes>>;
 
@@ -27,7 +27,7 @@ pub(crate) async fn http_get(
 ) -> anyhow::Result<Response<Bytes>> {
     let work = async {
         let mut connection = Connection::open(TcpStream::connect(&host).await?).await?;
-        ask_for(&mut connection, &host, path).await
+        send_get(&mut connection, &host, path).await
     };
     tokio::time::timeout(within, work).await?
 }
@@ -36,7 +36,7 @@ pub(crate) async fn http_get(
 ///
 /// # Errors
 /// The request failed, or the body is too large.
-pub(crate) async fn ask_for(
+pub(crate) async fn send_get(
     connection: &mut HttpConnection,
     host: impl Display,
     path: &str,
@@ -44,5 +44,5 @@ pub(crate) async fn ask_for(
     let request = hyper::Request::get(path)
         .header("host", host.to_string())
         .body(Empty::<Bytes>::new())?;
-    Ok(connection.request(request, LONGEST).await?)
+    Ok(connection.request(request, MAX_BODY_BYTES).await?)
 }

@@ -9,7 +9,7 @@ use hyper::body::Bytes;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
-use crate::net::http_get::{HttpConnection, ask_for};
+use crate::net::http_get::{HttpConnection, send_get};
 use crate::pod::certificates::Certificates;
 
 /// Like [`http_get`](crate::net::http_get::http_get), but over TLS if the cluster uses it.
@@ -23,7 +23,7 @@ pub(crate) async fn secure_get(
     within: Duration,
 ) -> anyhow::Result<Response<Bytes>> {
     let work = async {
-        ask_for(
+        send_get(
             &mut HttpConnection::open(connect(certificates, host).await?).await?,
             host,
             path,
@@ -36,11 +36,11 @@ pub(crate) async fn secure_get(
 /// A pool of idle connections. A TLS handshake costs more than a request, and a joining or leaving agent polls all
 /// others 10 times per second. The server closes connections after a few seconds.
 #[derive(Debug, Default)]
-pub(crate) struct KeptConnections {
+pub(crate) struct ConnectionPool {
     idle: Mutex<BTreeMap<String, HttpConnection>>,
 }
 
-impl KeptConnections {
+impl ConnectionPool {
     /// Like [`secure_get`], but reuses an idle connection if possible.
     ///
     /// # Errors
@@ -54,13 +54,13 @@ impl KeptConnections {
     ) -> anyhow::Result<Response<Bytes>> {
         let work = async {
             if let Some(mut kept) = self.take(host)
-                && let Ok(answer) = ask_for(&mut kept, host, path).await
+                && let Ok(answer) = send_get(&mut kept, host, path).await
             {
                 self.keep(host, kept);
                 return Ok(answer);
             }
             let mut new = HttpConnection::open(connect(certificates, host).await?).await?;
-            let answer = ask_for(&mut new, host, path).await?;
+            let answer = send_get(&mut new, host, path).await?;
             self.keep(host, new);
             Ok(answer)
         };
@@ -104,7 +104,7 @@ mod tests {
 
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(30);
+    const TIMEOUT: Duration = Duration::from_secs(30);
 
     #[tokio::test]
     async fn a_connection_is_used_again() {
@@ -131,10 +131,10 @@ mod tests {
     }
 
     async fn answers(host: &str) -> Vec<String> {
-        let (connections, plain) = (KeptConnections::default(), Certificates::default());
+        let (connections, plain) = (ConnectionPool::default(), Certificates::default());
         let mut answers = Vec::new();
         for path in ["/a", "/b", "/c"] {
-            let answer = connections.get(&plain, host, path, PATIENCE).await.unwrap();
+            let answer = connections.get(&plain, host, path, TIMEOUT).await.unwrap();
             answers.push(String::from_utf8_lossy(answer.body()).into_owned());
         }
         answers

@@ -132,7 +132,7 @@ impl Certificates {
 
     /// The validity of each mounted certificate, by directory name. The entry `authority` is the CA that expires last.
     /// Unreadable certificates are skipped.
-    pub(crate) fn lives(&self) -> Vec<(&'static str, Validity)> {
+    pub(crate) fn validities(&self) -> Vec<(&'static str, Validity)> {
         if !self.are_used() {
             return Vec::new();
         }
@@ -145,7 +145,7 @@ impl Certificates {
                 begin: seconds(validity.not_before)?,
             })
         };
-        let lives = |certificate, file| {
+        let validities = |certificate, file| {
             let text = self.read(certificate, file).unwrap_or_default();
             let chain = CertificateDer::pem_slice_iter(&text).flatten();
             chain.filter_map(life).collect::<Vec<_>>()
@@ -153,8 +153,8 @@ impl Certificates {
         // The leaf certificate comes first in the chain, followed by its issuers.
         let own = Certificate::MOUNTED
             .into_iter()
-            .filter_map(|which| Some((which.folder(), *lives(which, "tls.crt").first()?)));
-        let authorities = lives(Certificate::Server, "ca.crt").into_iter().max();
+            .filter_map(|which| Some((which.folder(), *validities(which, "tls.crt").first()?)));
+        let authorities = validities(Certificate::Server, "ca.crt").into_iter().max();
         own.chain(authorities.map(|life| ("authority", life))).collect()
     }
 
@@ -168,9 +168,9 @@ impl Certificates {
     ///
     /// # Errors
     /// A file cannot be read.
-    pub(crate) fn of_etcd_client(&self, elsewhere: Option<&str>) -> io::Result<Option<TlsOptions>> {
+    pub(crate) fn of_etcd_client(&self, external_host: Option<&str>) -> io::Result<Option<TlsOptions>> {
         let Some(name) = &self.name else { return Ok(None) };
-        let name = elsewhere.unwrap_or(name);
+        let name = external_host.unwrap_or(name);
         let (certificate, key) = (
             self.read(Certificate::Agent, "tls.crt")?,
             self.read(Certificate::Agent, "tls.key")?,
@@ -282,12 +282,12 @@ mod tests {
         let (own, other) = (authority(), authority());
         let (_a, here) = folder(&own, &own);
         let (_b, stranger) = folder(&other, &own);
-        let (_c, elsewhere) = folder(&other, &other);
+        let (_c, external_host) = folder(&other, &other);
         assert!(can_talk(&here, &here).await);
         // One-sided trust is not enough, in either direction.
         assert!(!can_talk(&stranger, &here).await);
         assert!(!can_talk(&here, &stranger).await);
-        assert!(!can_talk(&here, &elsewhere).await);
+        assert!(!can_talk(&here, &external_host).await);
         assert!(!can_talk(&Certificates::default(), &here).await);
     }
 

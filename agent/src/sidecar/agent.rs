@@ -88,7 +88,7 @@ impl Agent {
         executor.update_readiness(member, decision, now);
         executor.await_snapshot(member, decision).await;
         executor
-            .carry_out(member, decision, &mut self.reporter, &mut self.metrics, now)
+            .execute(member, decision, &mut self.reporter, &mut self.metrics, now)
             .await;
     }
 

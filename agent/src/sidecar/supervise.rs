@@ -25,26 +25,26 @@ use crate::net::backoff::Backoff;
 use crate::process::child::{self, Ended};
 
 /// The initial and maximum backoff before the worker is restarted.
-const FIRST_PAUSE: Duration = Duration::from_millis(200);
-const LONGEST_PAUSE: Duration = Duration::from_secs(30);
+const INITIAL_BACKOFF: Duration = Duration::from_millis(200);
+const MAX_BACKOFF: Duration = Duration::from_secs(30);
 /// The worker uptime after which the backoff is reset.
-const LONG_LIFE: Duration = Duration::from_secs(60);
+const STABLE_UPTIME: Duration = Duration::from_secs(60);
 
 /// Runs this executable with `args`, and restarts it whenever it exits, until SIGTERM or SIGINT.
 ///
 /// Returns once the worker has exited after such a signal.
 pub(crate) fn supervise(args: &[OsString]) -> io::Result<()> {
     let signals = Signals::catch()?;
-    let mut backoff = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
+    let mut backoff = Backoff::new(INITIAL_BACKOFF, MAX_BACKOFF);
     loop {
         let born = Instant::now();
         let pause = match spawn(args) {
             Ok(pid) => {
-                let ended = attend(pid, &signals)?;
+                let ended = wait_for_worker(pid, &signals)?;
                 if signals.end() {
                     return Ok(());
                 }
-                if born.elapsed() >= LONG_LIFE {
+                if born.elapsed() >= STABLE_UPTIME {
                     backoff.reset();
                 }
                 let pause = backoff.pause();
@@ -79,7 +79,7 @@ fn spawn(args: &[OsString]) -> io::Result<Pid> {
 }
 
 /// Waits for the worker to exit, and forwards a shutdown request to it as SIGTERM.
-fn attend(worker: Pid, signals: &Signals) -> io::Result<Ended> {
+fn wait_for_worker(worker: Pid, signals: &Signals) -> io::Result<Ended> {
     let mut told = false;
     loop {
         if signals.end() && !told {
@@ -248,7 +248,7 @@ mod tests {
         let third = supervisor.life(2);
         assert_ne!(second, third);
         // The second backoff is twice the first.
-        assert!(began.elapsed() > FIRST_PAUSE * 5 / 2, "{:?}", began.elapsed());
+        assert!(began.elapsed() > INITIAL_BACKOFF * 5 / 2, "{:?}", began.elapsed());
         child::kill(third, signal_hook::consts::SIGKILL);
         supervisor.life(3);
         assert!(supervisor.process.try_wait().unwrap().is_none());

@@ -34,10 +34,10 @@ use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 pub(crate) const SOCKET: &str = "/run/muster/agent.sock";
 
 /// The interval between the agent's heartbeats to a waiting hook.
-pub(crate) const LEAVE_SIGN_OF_LIFE: Duration = Duration::from_secs(5);
+pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The maximum line length in bytes. The longest messages, with etcd's stderr or flags, have a few kB.
-const LONGEST_LINE: usize = 1 << 20;
+const MAX_LINE_BYTES: usize = 1 << 20;
 
 /// A random ID for one launcher process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -258,7 +258,7 @@ impl Lines {
     /// Invalid lines and messages of unknown types are skipped.
     pub(crate) async fn next<M: DeserializeOwned>(&mut self) -> Option<M> {
         loop {
-            let room = LONGEST_LINE.saturating_sub(self.line.len());
+            let room = MAX_LINE_BYTES.saturating_sub(self.line.len());
             let mut from = (&mut self.from).take(room.try_into().unwrap_or(u64::MAX));
             // `read_until` keeps in `line` what it has read when it is cancelled.
             match from.read_until(b'\n', &mut self.line).await {
@@ -291,7 +291,7 @@ mod tests {
     use super::*;
 
     /// The messages that are received when `said` is sent after `noise`.
-    fn heard<M: Serialize + DeserializeOwned>(noise: &[u8], said: &M) -> Vec<M> {
+    fn received<M: Serialize + DeserializeOwned>(noise: &[u8], said: &M) -> Vec<M> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
@@ -303,22 +303,22 @@ mod tests {
             to.write_all(b"\n").await.unwrap();
             send(&mut to, said).await.unwrap();
             drop(to);
-            let mut heard = Vec::new();
+            let mut received = Vec::new();
             while let Some(message) = lines.next().await {
-                heard.push(message);
+                received.push(message);
             }
-            heard
+            received
         })
     }
 
     /// Checks that a message is received after any noise, and that every received message survives a round trip.
-    fn is_heard<M: Serialize + DeserializeOwned + PartialEq + Debug>(
+    fn is_received<M: Serialize + DeserializeOwned + PartialEq + Debug>(
         noise: &[u8],
         said: &M,
     ) -> Result<(), TestCaseError> {
-        let heard = heard(noise, said);
-        prop_assert_eq!(heard.last(), Some(said));
-        for message in &heard {
+        let received = received(noise, said);
+        prop_assert_eq!(received.last(), Some(said));
+        for message in &received {
             let again: M = serde_json::from_slice(&serde_json::to_vec(message).unwrap()).unwrap();
             prop_assert_eq!(&again, message);
         }
@@ -328,8 +328,8 @@ mod tests {
     #[test]
     fn a_message_is_received_after_any_noise() {
         muster_test_corpus::feed("socket", |noise| {
-            is_heard(noise, &ToAgent::Leave {})?;
-            is_heard(noise, &FromAgent::Stop)
+            is_received(noise, &ToAgent::Leave {})?;
+            is_received(noise, &FromAgent::Stop)
         });
     }
 }

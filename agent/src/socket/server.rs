@@ -13,7 +13,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::protocol::{
-    self, Activity, Exit, FromAgent, LEAVE_SIGN_OF_LIFE, LaunchId, Lines, Lock, PrepareOrder, Preparer, StartOrder,
+    self, Activity, Exit, FromAgent, HEARTBEAT_INTERVAL, LaunchId, Lines, Lock, PrepareOrder, Preparer, StartOrder,
     ToAgent,
 };
 
@@ -347,7 +347,7 @@ async fn serve_leave(mut lines: Lines, mut to: OwnedWriteHalf, leave: &mpsc::Unb
                 Some(reply) => last = reply,
                 None => return,
             },
-            () = tokio::time::sleep(LEAVE_SIGN_OF_LIFE) => {}
+            () = tokio::time::sleep(HEARTBEAT_INTERVAL) => {}
             // The hook has disconnected.
             None = lines.next::<ToAgent>() => return,
         }

@@ -26,7 +26,7 @@ use super::decide::{Found, FoundPod, FoundSet};
 use crate::net::http_get::http_get;
 
 /// The time after which the kubelet, too, considers a crash loop over.
-const LATELY: Duration = Duration::from_secs(600);
+const CRASH_LOOP_WINDOW: Duration = Duration::from_secs(600);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// # Errors
@@ -110,7 +110,7 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
     );
     FoundPod {
         is_unreachable: report.is_none() && agent["state"]["running"].is_object(),
-        fails: etcd["state"]["running"].is_null() || exited.is_some_and(|at| at > Timestamp::now() - LATELY),
+        fails: etcd["state"]["running"].is_null() || exited.is_some_and(|at| at > Timestamp::now() - CRASH_LOOP_WINDOW),
         version: named(&spec["containers"], "etcd")["image"]
             .as_str()
             .and_then(Version::of_image),

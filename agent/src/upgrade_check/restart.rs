@@ -18,7 +18,7 @@ use super::POLL;
 use super::read::api;
 
 /// How long a deleted object may take to disappear. It exceeds the default grace period.
-const PATIENCE: Duration = Duration::from_secs(130);
+const DELETE_TIMEOUT: Duration = Duration::from_secs(130);
 
 /// Deletes the StatefulSet with this UID, if any, and then the permitted pods. Orphaning keeps the PVCs, whatever the
 /// StatefulSet's retention policy.
@@ -40,7 +40,7 @@ pub(super) async fn clear(
             Err(kube::Error::Api(status)) if status.code == 404 => {}
             deleted => drop(deleted.with_context(|| format!("cannot delete {name}: repeat the upgrade"))?),
         }
-        while start.elapsed() < PATIENCE {
+        while start.elapsed() < DELETE_TIMEOUT {
             if matches!(api.get_opt(name).await, Ok(None)) {
                 return anyhow::Ok(true);
             }

@@ -91,7 +91,7 @@ pub(crate) fn begin(volume: &mut Volume, archiving: Archiving, founds: bool) -> 
 
 /// The pending archive for an incomplete copy of another cluster's data. It gets number 0, because the adopted volume
 /// may already have numbered archives.
-pub(super) fn of_another(volume: &str) -> PendingArchive {
+pub(super) fn of_foreign_data(volume: &str) -> PendingArchive {
     PendingArchive {
         directory: Some(format!("0-foreign-{}", &volume[..8])),
         line: "archived an incomplete copy of another cluster's data".to_owned(),
@@ -249,7 +249,7 @@ fn nearly_full(root: &Path, min_free: MinFree) -> Result<bool> {
 }
 
 /// True if the disk is nearly full and there are deletable archives.
-pub(crate) fn is_in_the_way(root: &Path, min_free: MinFree) -> Result<bool> {
+pub(crate) fn should_prune(root: &Path, min_free: MinFree) -> Result<bool> {
     Ok(nearly_full(root, min_free)? && !deletable(root)?.is_empty())
 }
 

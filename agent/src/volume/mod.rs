@@ -66,8 +66,8 @@ impl Volume {
             Some(identity) if identity.pod != pod || elsewhere(&identity) => {
                 return Err(VolumeError::OtherSeat {
                     path: identity::path(&root),
-                    found: place(&identity.pod, identity.home.as_ref()),
-                    expected: place(pod, Some(home)),
+                    found: describe_seat(&identity.pod, identity.home.as_ref()),
+                    expected: describe_seat(pod, Some(home)),
                 });
             }
             Some(identity) => identity,
@@ -106,7 +106,7 @@ impl Volume {
 
         let identity = VolumeIdentity {
             foreign: there && !partial,
-            archiving: (there && partial).then(|| archive::of_another(&name)),
+            archiving: (there && partial).then(|| archive::of_foreign_data(&name)),
             ..VolumeIdentity::new(name, pod, Some(home))
         };
         identity::write(&root, &identity)?;
@@ -206,8 +206,8 @@ impl Volume {
     }
 
     /// True if free space is below `min_free` and there are deletable archives.
-    pub(crate) fn has_archives_in_the_way(&self, min_free: MinFree) -> Result<bool> {
-        archive::is_in_the_way(&self.root, min_free)
+    pub(crate) fn needs_pruning(&self, min_free: MinFree) -> Result<bool> {
+        archive::should_prune(&self.root, min_free)
     }
 
     fn finish_archiving(&mut self) -> Result<()> {
@@ -216,7 +216,7 @@ impl Volume {
 }
 
 /// Describes a seat for an error message.
-fn place(pod: &str, home: Option<&Home>) -> String {
+fn describe_seat(pod: &str, home: Option<&Home>) -> String {
     match home {
         Some(Home { namespace, cluster }) => format!("pod {pod} of EtcdCluster {cluster} in namespace {namespace}"),
         None => format!("pod {pod}"),

@@ -50,7 +50,7 @@ impl Volume {
     ///
     /// # Errors
     /// There is too little free space, or it cannot be measured.
-    pub(crate) fn has_room_for_another(&self) -> anyhow::Result<()> {
+    pub(crate) fn check_space_for_copy(&self) -> anyhow::Result<()> {
         let database = self.database();
         let needed = database
             .metadata()
@@ -92,7 +92,7 @@ impl Volume {
     ///
     /// # Errors
     /// A file cannot be deleted.
-    pub(crate) fn forget_snapshots(&self) -> Result<()> {
+    pub(crate) fn delete_snapshots(&self) -> Result<()> {
         for entry in std::fs::read_dir(&self.root).map_err(VolumeError::io("list", &self.root))? {
             let path = entry.map_err(VolumeError::io("list", &self.root))?.path();
             if is_snapshot(&path) {
@@ -172,7 +172,7 @@ mod tests {
         // A retry after a crash keeps the snapshot.
         volume.keep_database(&file, archiving()).unwrap();
         assert_eq!(kept(file), "all there is");
-        volume.forget_snapshots().unwrap();
+        volume.delete_snapshots().unwrap();
         assert_eq!(kept(root.path().join(archived)), "all there is");
         assert_eq!(volume.archived_revisions().count(), 0);
         let real = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/corpus/database/etcd-3.7.3-with-a-branch.db");

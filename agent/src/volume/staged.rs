@@ -247,7 +247,7 @@ mod tests {
             bytes: u64::MAX,
         };
         assert_eq!(volume.prune(1, full).unwrap().deleted, ["3-removed"]);
-        assert!(!volume.has_archives_in_the_way(full).unwrap());
+        assert!(!volume.needs_pruning(full).unwrap());
         assert_eq!(
             fs::read_to_string(volume.rolled_back_database().unwrap()).unwrap(),
             "second"

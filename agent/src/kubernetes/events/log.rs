@@ -123,7 +123,7 @@ pub(crate) fn event_of_step(step: &Action, observed: &Observed, why: &str) -> Op
         Action::ClaimRecovery { .. } => (true, Reason::Recovering, why.to_owned()),
         Action::MarkFormed => (false, Reason::Formed, "serving; the cluster is formed".into()),
         // Nothing was lost: this write records the external cluster that the seats join.
-        Action::RepublishBirth { .. } if joins_elsewhere(observed) => return None,
+        Action::RepublishBirth { .. } if joins_external_cluster(observed) => return None,
         Action::RepublishBirth { cluster } => (
             true,
             Reason::BirthRecordRestored,
@@ -178,7 +178,7 @@ pub(crate) fn history_shortened(seat: Seat, kept: Duration, warning: bool) -> Se
     }
 }
 
-fn joins_elsewhere(observed: &Observed) -> bool {
+fn joins_external_cluster(observed: &Observed) -> bool {
     let record = observed.known_record();
     record.is_some_and(|birth| birth.phase == BirthPhase::Unclaimed && !birth.joins.is_empty())
 }

@@ -81,16 +81,16 @@ impl Pod {
     }
 
     /// Starts a script that runs `on_term` on SIGTERM. Returns once the trap is set.
-    async fn start_patient(&self, agent: &AgentSocket, on_term: &str) -> LauncherPhase {
+    async fn start_with_trap(&self, agent: &AgentSocket, on_term: &str) -> LauncherPhase {
         let script = format!("trap '{on_term}' TERM; {MAKE_WAL}; while [ -d $0 ]; do sleep 0.02; done");
         self.start(agent, 1, &script).await;
         let running = wait(agent, |state| matches!(state.phase, LauncherPhase::Running { .. })).await;
-        self.has_log().await;
+        self.wait_for_wal().await;
         running.phase
     }
 
     /// Starts a script that creates a WAL and runs until the test supplies an exit status.
-    async fn start_until_told(&self, agent: &AgentSocket, plan: u64) {
+    async fn start_until_exit(&self, agent: &AgentSocket, plan: u64) {
         _ = std::fs::remove_dir_all(self.data());
         let script = format!("{MAKE_WAL}; while [ -d $0 ] && [ ! -e $0/go ]; do sleep 0.02; done; exit $(cat $0/go)");
         self.start(agent, plan, &script).await;
@@ -99,18 +99,18 @@ impl Pod {
             |state| matches!(state.phase, LauncherPhase::Running { plan: p, .. } if p == plan),
         )
         .await;
-        self.has_log().await;
+        self.wait_for_wal().await;
     }
 
     /// Waits until the script has created its WAL.
-    async fn has_log(&self) {
+    async fn wait_for_wal(&self) {
         while !wal::has_wal(&self.data()).unwrap() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
 
     /// Makes the waiting script exit with `status`.
-    fn end_with(&self, status: &str) {
+    fn exit_with(&self, status: &str) {
         let new = self.data().with_file_name("go");
         std::fs::write(&new, status).unwrap();
         std::fs::rename(new, self.data().join("go")).unwrap();
@@ -177,7 +177,7 @@ async fn an_etcd_that_cannot_be_run_is_reported_with_the_reason() {
 async fn signals_are_forwarded_and_etcds_exit_status_is_returned() {
     let pod = Pod::new();
     let agent = pod.agent();
-    pod.start_patient(&agent, "exit 3").await;
+    pod.start_with_trap(&agent, "exit 3").await;
     pod.signals.send(SignalKind::terminate()).unwrap();
     assert_eq!(pod.status().await, 3);
 }
@@ -187,7 +187,7 @@ async fn signals_are_forwarded_and_etcds_exit_status_is_returned() {
 async fn a_clean_shutdown_exits_with_zero() {
     let pod = Pod::new();
     let agent = pod.agent();
-    pod.start_patient(&agent, "trap - TERM; kill -TERM $$").await;
+    pod.start_with_trap(&agent, "trap - TERM; kill -TERM $$").await;
     pod.signals.send(SignalKind::terminate()).unwrap();
     assert_eq!(pod.status().await, 0);
     assert_eq!(agent.launcher.state().last_exit.unwrap().signal, Some(15));
@@ -197,7 +197,7 @@ async fn a_clean_shutdown_exits_with_zero() {
 async fn a_kill_during_shutdown_is_a_failure() {
     let pod = Pod::new();
     let agent = pod.agent();
-    pod.start_patient(&agent, "kill -KILL $$").await;
+    pod.start_with_trap(&agent, "kill -KILL $$").await;
     pod.signals.send(SignalKind::terminate()).unwrap();
     assert_eq!(pod.status().await, 128 + 9);
 }
@@ -242,7 +242,7 @@ async fn an_idle_launcher_ignores_sighup() {
 async fn a_stop_order_exits_with_zero() {
     let pod = Pod::new();
     let agent = pod.agent();
-    pod.start_patient(&agent, "exit 3").await;
+    pod.start_with_trap(&agent, "exit 3").await;
     agent.launcher.send_stop().unwrap();
     assert_eq!(pod.status().await, 0);
     assert_eq!(agent.launcher.state().last_exit.unwrap().code, Some(3));
@@ -252,15 +252,15 @@ async fn a_stop_order_exits_with_zero() {
 async fn the_container_keeps_running_after_the_member_leaves() {
     let pod = Pod::new();
     let agent = pod.agent();
-    pod.start_until_told(&agent, 1).await;
+    pod.start_until_exit(&agent, 1).await;
     agent.launcher.send_leaving().unwrap();
-    pod.end_with("0");
+    pod.exit_with("0");
     wait(&agent, |state| state.phase == LauncherPhase::AwaitingPlan).await;
     assert_eq!(agent.launcher.state().last_exit.unwrap().code, Some(0));
 
     // `Leaving` applied only to the first run.
-    pod.start_until_told(&agent, 2).await;
-    pod.end_with("0");
+    pod.start_until_exit(&agent, 2).await;
+    pod.exit_with("0");
     assert_eq!(pod.status().await, 0);
 }
 
@@ -268,9 +268,9 @@ async fn the_container_keeps_running_after_the_member_leaves() {
 async fn the_container_exits_if_etcd_fails_while_leaving() {
     let pod = Pod::new();
     let agent = pod.agent();
-    pod.start_until_told(&agent, 1).await;
+    pod.start_until_exit(&agent, 1).await;
     agent.launcher.send_leaving().unwrap();
-    pod.end_with("7");
+    pod.exit_with("7");
     assert_eq!(pod.status().await, 7);
 }
 
@@ -278,25 +278,25 @@ async fn the_container_exits_if_etcd_fails_while_leaving() {
 async fn an_etcd_that_ignores_the_order_is_killed() {
     let pod = Pod::new();
     let agent = pod.agent();
-    pod.start_patient(&agent, "").await;
+    pod.start_with_trap(&agent, "").await;
     tokio::time::pause();
     let ordered = Instant::now();
     agent.launcher.send_stop().unwrap();
     // The paused clock advances to the next timer.
     assert_eq!(pod.launcher.await.unwrap().unwrap(), 0);
-    assert!(ordered.elapsed() >= STOP_PATIENCE);
+    assert!(ordered.elapsed() >= STOP_TIMEOUT);
 }
 
 #[tokio::test]
 async fn an_etcd_that_ignores_sigterm_is_killed() {
     let pod = Pod::new();
     let agent = pod.agent();
-    pod.start_patient(&agent, "").await;
+    pod.start_with_trap(&agent, "").await;
     tokio::time::pause();
     let asked = Instant::now();
     pod.signals.send(SignalKind::terminate()).unwrap();
     assert_eq!(pod.launcher.await.unwrap().unwrap(), 137);
-    assert!(asked.elapsed() >= STOP_PATIENCE);
+    assert!(asked.elapsed() >= STOP_TIMEOUT);
 }
 
 #[tokio::test]
@@ -346,7 +346,7 @@ async fn a_lock_failure_is_reported_with_its_cause() {
 async fn etcd_survives_an_agent_restart() {
     let pod = Pod::new();
     let agent = pod.agent();
-    let running = pod.start_patient(&agent, "exit 3").await;
+    let running = pod.start_with_trap(&agent, "exit 3").await;
     drop(agent);
     let agent = pod.agent();
     let state = wait(&agent, |state| state.connected).await;
@@ -383,12 +383,12 @@ async fn an_unacknowledged_exit_is_reported_to_the_next_agent() {
 async fn a_missing_agent_does_not_keep_a_dead_etcds_container_alive() {
     let pod = Pod::new();
     let agent = pod.agent();
-    pod.start_patient(&agent, "exit 3").await;
+    pod.start_with_trap(&agent, "exit 3").await;
     drop(agent);
     pod.signals.send(SignalKind::terminate()).unwrap();
     let ended = Instant::now();
     assert_eq!(pod.status().await, 3);
-    assert!(ended.elapsed() < REPORT_PATIENCE * 5, "{:?}", ended.elapsed());
+    assert!(ended.elapsed() < REPORT_TIMEOUT * 5, "{:?}", ended.elapsed());
 }
 
 const SOCKET_FOR_PROCESS: &str = "MUSTER_TEST_DIR";

@@ -99,14 +99,14 @@ fn slots_of_peers(member: &LocalMember) -> Option<u32> {
 }
 
 /// The number for an etcd that has data already.
-fn of_data(identity: Option<&VolumeIdentity>, elsewhere: Option<u32>) -> u32 {
+fn of_data(identity: Option<&VolumeIdentity>, of_peers: Option<u32>) -> u32 {
     let noted = identity.and_then(|identity| identity.learner_places);
     // Format version 1 records none, and has one slot. If the identity file was lost, the WAL may have several learners.
     let guess = || match identity.is_some_and(|identity| identity.home.is_some()) {
         true => 1,
         false => LEARNER_PLACES,
     };
-    noted.or(elsewhere).unwrap_or_else(guess)
+    noted.or(of_peers).unwrap_or_else(guess)
 }
 
 /// The number to pass to etcd. etcd 3.5 has one slot regardless.
@@ -128,10 +128,10 @@ mod tests {
             namespace: "ns".into(),
             cluster: "db".into(),
         };
-        let of = |home: Option<&Home>, noted, elsewhere| {
+        let of = |home: Option<&Home>, noted, of_peers| {
             let mut identity = VolumeIdentity::new("v".into(), "db-0", home.cloned());
             identity.learner_places = noted;
-            of_data(Some(&identity), elsewhere)
+            of_data(Some(&identity), of_peers)
         };
         assert_eq!(of(Some(&home), Some(1), Some(8)), 1);
         assert_eq!(of(Some(&home), Some(UNDECIDED), None), UNDECIDED);

@@ -35,7 +35,7 @@ impl ActionLog {
         let who = listed.map_or("a member".into(), |it| {
             if it.started() { it.name.clone() } else { it.label() }
         });
-        let (name, verb, object) = words(action);
+        let (name, verb, object) = describe(action);
         let object = object.replace("MEMBER", &who).replace("POD", &observed.me.name);
         let is_bookkeeping = matches!(
             action,
@@ -69,7 +69,7 @@ impl ActionLog {
 
 /// The name, verb and object of an action. `POD` stands for this pod, and `MEMBER` for the member that the action names.
 #[rustfmt::skip]
-fn words(action: &Action) -> (&'static str, Verb, &'static str) {
+fn describe(action: &Action) -> (&'static str, Verb, &'static str) {
     match action {
         Action::ClaimBirth { .. } => ("ClaimBirth", CLAIM, "the birth record, which names this cluster's ID"),
         Action::ReturnClaim { .. } => ("ReturnClaim", RELEASE, "the bootstrap claim"),

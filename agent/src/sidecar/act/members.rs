@@ -20,13 +20,13 @@ use crate::volume::JoinRecord;
 
 /// How long etcd gets to finish in-flight requests before its member is removed. Longer requests fail, as they do in a
 /// restart.
-const TIME_TO_ANSWER: Duration = Duration::from_millis(300);
+const REQUEST_GRACE: Duration = Duration::from_millis(300);
 
 /// The longest that etcd takes to exit once it is signalled. The launcher kills a leaving etcd after 1 s.
-const TIME_TO_END: Duration = Duration::from_millis(1_200);
+const EXIT_TIMEOUT: Duration = Duration::from_millis(1_200);
 
 /// The timeout for a request to another member's peer port.
-const TIME_TO_CONNECT: Duration = Duration::from_millis(1_000);
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(1_000);
 
 impl Executor {
     /// Adds this seat as a learner, and records the member on the volume.
@@ -44,7 +44,7 @@ impl Executor {
         let mut urls = voters_urls(member, cluster);
         urls.retain(|url| *url != leader);
         urls.insert(0, leader);
-        member.forget_list();
+        member.invalidate_list();
         let added = self.ctx.etcd.add_learner(&urls, cluster, &peer_url).await;
         let added = record_outcome(member, added)?;
         let join = JoinRecord {
@@ -65,7 +65,7 @@ impl Executor {
         if let Err(error) = self.others_listen_as(member, peer_url).await {
             return record_outcome(member, Err(Failure::Refused(format!("{error:#}"))));
         }
-        member.forget_list();
+        member.invalidate_list();
         let changed = self.ctx.etcd.change_peer_url(&url, cluster, id, peer_url).await;
         record_outcome(member, changed)
     }
@@ -81,7 +81,7 @@ impl Executor {
         let certificates = &certificates;
         let asked = member.known_addresses().into_values().map(async |address| {
             let host = format!("{}:{port}", address.host);
-            let answer = secure_get(certificates, &host, "/members", TIME_TO_CONNECT).await;
+            let answer = secure_get(certificates, &host, "/members", CONNECT_TIMEOUT).await;
             let answer =
                 answer.with_context(|| format!("cannot reach {host} with the new peer URL's scheme and port"))?;
             anyhow::ensure!(answer.status() == 200, "{host}: {}", answer.status());
@@ -92,22 +92,25 @@ impl Executor {
 
     pub(super) async fn promote(&self, member: &mut LocalMember, id: MemberId) -> anyhow::Result<()> {
         let (cluster, url) = self.change_endpoint(member)?;
-        member.forget_list();
+        member.invalidate_list();
         let promoted = self.ctx.etcd.promote(&url, cluster, id).await;
         record_outcome(member, promoted)
     }
 
     pub(super) async fn remove(&mut self, member: &mut LocalMember, id: MemberId) -> anyhow::Result<()> {
         let (cluster, url) = self.change_endpoint(member)?;
-        member.forget_list();
+        member.invalidate_list();
         let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
         if own == Some(id) {
             // The removal makes etcd exit. If the launcher misses this message, the container restarts once more.
             _ = self.ctx.launcher.send_leaving();
         }
         let mut removed = self.ctx.etcd.remove(&url, cluster, id).await;
-        let is_ending = std::mem::take(&mut self.is_ending_etcd);
-        if is_ending && removed.as_ref().is_err_and(Failure::is_of_connections) && self.ends_within(TIME_TO_END).await {
+        let is_ending = std::mem::take(&mut self.is_stopping_etcd);
+        if is_ending
+            && removed.as_ref().is_err_and(Failure::is_unhealthy_cluster)
+            && self.exits_within(EXIT_TIMEOUT).await
+        {
             // The leader removes a connected member only if the others have been connected for 5 s. It removes a
             // stopped member at once.
             removed = self.ctx.etcd.remove(&url, cluster, id).await;
@@ -117,14 +120,14 @@ impl Executor {
             // other members.
             _ = self.ctx.launcher.send_end();
         }
-        let refused = removed.as_ref().is_err_and(Failure::is_of_connections);
+        let refused = removed.as_ref().is_err_and(Failure::is_unhealthy_cluster);
         member.observed.removal_refused_at = refused.then(|| self.ctx.now());
         record_outcome(member, removed)
     }
 
     /// Stops the local etcd, and waits until it has responded to the requests in flight. Watches keep it running
     /// longer; their clients reconnect to other members once it has exited.
-    pub(super) async fn end_etcd(&mut self, member: &mut LocalMember) -> anyhow::Result<()> {
+    pub(super) async fn stop_etcd(&mut self, member: &mut LocalMember) -> anyhow::Result<()> {
         // Stop etcd only if there is a leader to request the removal from.
         let (_, url) = self.change_endpoint(member)?;
         anyhow::ensure!(
@@ -132,13 +135,13 @@ impl Executor {
             "the local etcd is the leader, and must keep running to process its removal"
         );
         self.ctx.launcher.send_end()?;
-        self.is_ending_etcd = true;
-        self.ends_within(TIME_TO_ANSWER).await;
+        self.is_stopping_etcd = true;
+        self.exits_within(REQUEST_GRACE).await;
         Ok(())
     }
 
     /// Waits for the local etcd to exit, and returns whether it did.
-    pub(super) async fn ends_within(&self, time: Duration) -> bool {
+    pub(super) async fn exits_within(&self, time: Duration) -> bool {
         let mut launcher = self.ctx.launcher.watch();
         let ended = launcher.wait_for(|state| !matches!(state.phase, LauncherPhase::Running { .. }));
         timeout(time, ended).await.is_ok_and(|ended| ended.is_ok())
@@ -154,7 +157,7 @@ impl Executor {
         let url = leader.and_then(|leader| member.url_of(leader));
         let url = url.unwrap_or_else(|| self.ctx.local_url());
         // In-flight responses would name the previous leader.
-        self.ctx.requests.forget_statuses();
+        self.ctx.requests.cancel_statuses();
         let moved = self.transfer(member, &url, Identity { member: to, cluster }).await;
         record_outcome(member, moved)
     }
@@ -203,7 +206,7 @@ fn voters_urls(member: &LocalMember, cluster: ClusterId) -> Vec<String> {
 /// Records a refusal for the seat's message.
 fn record_outcome<T>(member: &mut LocalMember, outcome: Result<T, Failure>) -> anyhow::Result<T> {
     // "unhealthy cluster" sounds alarming, but usually means that a member has only just connected.
-    let outcome = outcome.map_err(|failure| match failure.is_of_connections() {
+    let outcome = outcome.map_err(|failure| match failure.is_unhealthy_cluster() {
         true => Failure::Refused(format!(
             "{failure} (etcd requires its voters to have been connected for 5 s)"
         )),

@@ -48,7 +48,7 @@ pub(crate) struct Executor {
     /// The learner slots that this agent started etcd with.
     started_slots: Option<StartedSlots>,
     /// Whether the local etcd was told to exit because its member is about to be removed.
-    is_ending_etcd: bool,
+    is_stopping_etcd: bool,
     /// The upload listener, while the founder waits for a snapshot.
     upload: Option<SnapshotUpload>,
     /// Notified when a snapshot has been uploaded.
@@ -63,14 +63,14 @@ impl Executor {
             // A launcher that outlives an agent reports old start orders, so their numbers must not be reused.
             next_plan: rand::random::<u32>().into(),
             started_slots: None,
-            is_ending_etcd: false,
+            is_stopping_etcd: false,
             upload: None,
             snapshot_uploaded,
         }
     }
 
     /// Executes a decision that was made at `decided`.
-    pub(crate) async fn carry_out(
+    pub(crate) async fn execute(
         &mut self,
         member: &mut LocalMember,
         decision: &Decision,
@@ -155,7 +155,7 @@ impl Executor {
                 self.restart_learner(member).await;
                 Ok(())
             }
-            Action::End => self.end_etcd(member).await,
+            Action::End => self.stop_etcd(member).await,
             Action::Remove { member: id } => self.remove(member, *id).await,
             Action::MoveLeader { to } => self.move_leader(member, *to).await,
             Action::ReplaceLeader { to } => {
@@ -221,7 +221,7 @@ impl Executor {
         let before = wal.ok_or_else(|| anyhow::anyhow!("the volume no longer has etcd data"))?;
         // Check first that the recovery can succeed, or etcd would be stopped for nothing.
         let volume = opened(&mut member.volume)?;
-        volume.has_room_for_another()?;
+        volume.check_space_for_copy()?;
         if member.observed.disk.foreign {
             database::check_version(&volume.database(), &self.ctx.config.etcd_image)?;
             database::check_quota(&volume.database(), QUOTA.of(&self.ctx.config.options()?))?;

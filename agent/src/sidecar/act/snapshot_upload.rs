@@ -42,7 +42,7 @@ use crate::volume::{archive, source_file};
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// The idle timeout, and the minimum rate in bytes per second. Without the rate, a client that trickles bytes would
 /// block all others.
-const SILENCE: Duration = Duration::from_secs(30);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 const SLOWEST: u64 = 64 << 10;
 /// The maximum size of a snapshot's description, which ends up in the cluster's status.
 const LONGEST_SOURCE: usize = 4096;
@@ -52,7 +52,7 @@ const WRITE: usize = 1 << 20;
 const CHECK_EVERY: u64 = 8 << 20;
 
 /// The maximum number of connections. Only one at a time can upload.
-const MOST_SENDERS: usize = 16;
+const MAX_CONNECTIONS: usize = 16;
 
 /// A listener for one snapshot. Dropping it closes the port; a client that is connected still gets its response.
 #[derive(Debug)]
@@ -84,7 +84,7 @@ struct ExpectedSnapshot {
     etcd: TargetEtcd,
     /// Held by the upload that is being written.
     sender: Mutex<()>,
-    come: Arc<Notify>,
+    uploaded: Arc<Notify>,
 }
 
 /// Why an upload was rejected.
@@ -118,14 +118,14 @@ impl SnapshotUpload {
         certificates: Certificates,
         file: PathBuf,
         etcd: TargetEtcd,
-        come: Arc<Notify>,
+        uploaded: Arc<Notify>,
     ) -> io::Result<Self> {
         let listener = TcpListener::bind(address).await?;
         let expected = Arc::new(ExpectedSnapshot {
             file: file.clone(),
             etcd,
             sender: Mutex::new(()),
-            come,
+            uploaded,
         });
         let listening = tokio::spawn(listen(listener, certificates, expected)).abort_handle();
         Ok(Self { file, listening })
@@ -133,14 +133,14 @@ impl SnapshotUpload {
 }
 
 async fn listen(listener: TcpListener, certificates: Certificates, expected: Arc<ExpectedSnapshot>) {
-    let places = Arc::new(Semaphore::new(MOST_SENDERS));
-    while let Ok(place) = places.clone().acquire_owned().await {
+    let permits = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+    while let Ok(permit) = permits.clone().acquire_owned().await {
         match listener.accept().await {
             Ok((stream, _)) => {
-                let sender = attend(stream, certificates.clone(), expected.clone());
+                let sender = serve_upload(stream, certificates.clone(), expected.clone());
                 tokio::spawn(async move {
                     sender.await;
-                    drop(place);
+                    drop(permit);
                 });
             }
             Err(error) => {
@@ -151,7 +151,7 @@ async fn listen(listener: TcpListener, certificates: Certificates, expected: Arc
     }
 }
 
-async fn attend(stream: TcpStream, certificates: Certificates, expected: Arc<ExpectedSnapshot>) {
+async fn serve_upload(stream: TcpStream, certificates: Certificates, expected: Arc<ExpectedSnapshot>) {
     let Ok(Ok(stream)) = timeout(BEGIN_TIMEOUT, certificates.accept(stream)).await else {
         return;
     };
@@ -179,7 +179,7 @@ async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Resp
         Method::PUT => match receive(request, expected).await {
             Ok(bytes) => {
                 tracing::info!(bytes, "received a snapshot");
-                expected.come.notify_one();
+                expected.uploaded.notify_one();
                 (StatusCode::OK, format!("received {bytes} bytes"))
             }
             Err(error) => {
@@ -248,8 +248,8 @@ async fn write(
     };
     let (mut written, mut next_check) = (Ok(()), 0);
     loop {
-        let least = begin + SILENCE + Duration::from_secs(hash.received() / SLOWEST);
-        let frame = timeout_at(least.min(Instant::now() + SILENCE), body.frame()).await;
+        let least = begin + IDLE_TIMEOUT + Duration::from_secs(hash.received() / SLOWEST);
+        let frame = timeout_at(least.min(Instant::now() + IDLE_TIMEOUT), body.frame()).await;
         let Some(frame) = frame.map_err(|_| UploadError::Gone)? else {
             break;
         };
@@ -295,22 +295,22 @@ impl Executor {
             None => member.awaited_snapshot(),
         };
         let starts = decision.actions.iter().any(|action| matches!(action, Action::Start(_)));
-        let come = rollback.is_none() && (starts || member.observed.disk.snapshot.is_some());
+        let uploaded = rollback.is_none() && (starts || member.observed.disk.snapshot.is_some());
         self.upload
-            .take_if(|upload| come || Some(&upload.file) != file.as_ref());
+            .take_if(|upload| uploaded || Some(&upload.file) != file.as_ref());
         let waits = rollback.is_some() || decision.reason == Some(Reason::WaitingForSnapshot);
         let (Some(file), Some(volume)) = (file.filter(|_| waits && self.upload.is_none()), &member.volume) else {
             return;
         };
         // Delete older snapshots to free space for this one.
-        let prepared = rollback.map_or_else(|| volume.forget_snapshots(), |id| volume.begin_staging(id));
+        let prepared = rollback.map_or_else(|| volume.delete_snapshots(), |id| volume.begin_staging(id));
         if let Err(error) = prepared {
             tracing::warn!(%error, "failed to prepare the volume for a snapshot");
             if rollback.is_some() {
                 return;
             }
         }
-        let (address, come) = (
+        let (address, uploaded) = (
             self.ctx.config.listen_address(SNAPSHOT_PORT),
             self.snapshot_uploaded.clone(),
         );
@@ -319,7 +319,7 @@ impl Executor {
             quota: QUOTA.of(&self.ctx.config.options().unwrap_or_default()),
             rollback: rollback.map(str::to_owned),
         };
-        match SnapshotUpload::open(address, self.ctx.config.certificates.clone(), file, etcd, come).await {
+        match SnapshotUpload::open(address, self.ctx.config.certificates.clone(), file, etcd, uploaded).await {
             Ok(upload) => self.upload = Some(upload),
             Err(error) => tracing::warn!(%error, "cannot listen for snapshot uploads yet"),
         }
@@ -373,7 +373,7 @@ mod tests {
     async fn open_for(folder: &Path, rollback: Option<&str>) -> (SnapshotUpload, SocketAddr, Arc<Notify>) {
         // The test fails if another process takes the port in between.
         let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
-        let come = Arc::<Notify>::default();
+        let uploaded = Arc::<Notify>::default();
         let file = folder.join("snapshot-1.db");
         // Between the sizes of the two databases that the tests send.
         let etcd = TargetEtcd {
@@ -381,18 +381,18 @@ mod tests {
             quota: 25_000,
             rollback: rollback.map(str::to_owned),
         };
-        let upload = SnapshotUpload::open(free, Certificates::default(), file, etcd, come.clone()).await;
-        (upload.unwrap(), free, come)
+        let upload = SnapshotUpload::open(free, Certificates::default(), file, etcd, uploaded.clone()).await;
+        (upload.unwrap(), free, uploaded)
     }
 
     #[tokio::test]
     async fn a_complete_snapshot_is_stored_before_the_response() {
         let folder = tempfile::tempdir().unwrap();
-        let (_upload, address, come) = open(folder.path()).await;
+        let (_upload, address, uploaded) = open(folder.path()).await;
         let answer = send(address, snapshot().len(), &snapshot()).await;
         assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
         assert_eq!(std::fs::read(folder.path().join("snapshot-1.db")).unwrap(), snapshot());
-        come.notified().await;
+        uploaded.notified().await;
     }
 
     #[tokio::test]

@@ -20,18 +20,18 @@ use crate::volume::database;
 use crate::volume::{Archiving, FoundingClaim, Volume};
 
 /// How long to wait for the kubelet to mount the current certificates.
-const CERTIFICATES_PATIENCE: Duration = Duration::from_secs(20);
+const CERTIFICATES_TIMEOUT: Duration = Duration::from_secs(20);
 /// The time within which a joining etcd must create its WAL. It first queries every member, which takes 2 s for an
 /// unreachable one, and hangs if a node dies after accepting the connection. The leader's agent evicts an unresponsive
 /// learner after 2 min.
-const TIME_TO_BEGIN: Duration = Duration::from_secs(40);
+const WAL_CREATION_TIMEOUT: Duration = Duration::from_secs(40);
 
 impl Executor {
     /// Tells the launcher to start etcd.
     pub(super) fn start(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<()> {
         // The wait is bounded, so that certificates that have changed since cannot keep the member down.
         anyhow::ensure!(
-            self.ctx.age() > CERTIFICATES_PATIENCE || !self.ctx.config.certificates.are_outdated(),
+            self.ctx.age() > CERTIFICATES_TIMEOUT || !self.ctx.config.certificates.are_outdated(),
             "the kubelet has not mounted the current CA certificates yet"
         );
         if let StartPlan::New { token, from_snapshot } = plan {
@@ -42,7 +42,7 @@ impl Executor {
                 cluster_id: HexId(founding_cluster_id(&member.observed.me.peer_url, token).0),
             };
             member.update_volume(|id| id.claim = Some(claim))?;
-            set_unborn_aside(member)?;
+            archive_uncommitted_wal(member)?;
             let source = from_snapshot.then(|| self.restored_from(member)).transpose()?;
             member.update_volume(|id| id.restored_from = source)?;
         }
@@ -57,7 +57,7 @@ impl Executor {
                 tracing::warn!(%error, "failed to delete archives to free space for etcd");
             }
         }
-        let beside_others = is_beside_others(member, plan)?;
+        let beside_others = has_external_members(member, plan)?;
         let own_token_key = self.own_token_key(member, plan)?;
         let (options, data_dir) = (self.ctx.config.options()?, self.ctx.config.data_dir());
         let common_name = self.ctx.names.member_common_name(&self.ctx.config.namespace);
@@ -88,7 +88,7 @@ impl Executor {
             at: self.ctx.now(),
             stalled: false,
         });
-        let log_within = joins.then_some(TIME_TO_BEGIN);
+        let log_within = joins.then_some(WAL_CREATION_TIMEOUT);
         Ok(self.ctx.launcher.send_start(StartOrder {
             plan: self.next_plan,
             args,
@@ -154,7 +154,7 @@ fn install_prepared(member: &LocalMember) -> anyhow::Result<bool> {
 
 /// Whether the cluster has external members, whose certificates have other common names. The result is recorded on the
 /// volume, so that a member still accepts them if it restarts while the API server is unavailable.
-fn is_beside_others(member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<bool> {
+fn has_external_members(member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<bool> {
     let noted = opened(&mut member.volume)?.identity().beside_others;
     // Once a successor cluster has begun, the external members belong to its predecessor.
     let beside = |record: &Birth| !record.joins.is_empty() && !record.begun;
@@ -186,7 +186,7 @@ fn snapshot_source(member: &LocalMember) -> anyhow::Result<SnapshotSource> {
 }
 
 /// Archives a WAL that has no commits. etcd would resume from it and wait forever for a leader.
-fn set_unborn_aside(member: &mut LocalMember) -> anyhow::Result<()> {
+fn archive_uncommitted_wal(member: &mut LocalMember) -> anyhow::Result<()> {
     let volume = opened(&mut member.volume)?;
     if !volume.is_unborn()? {
         return Ok(());

@@ -6,7 +6,7 @@ use muster_membership::{ArchiveReason, Time};
 use super::Executor;
 use crate::sidecar::maintenance::wal_upgrade::WalMarker;
 use crate::sidecar::member::LocalMember;
-use crate::sidecar::member::archive::set_aside;
+use crate::sidecar::member::archive::archive_with;
 use crate::sidecar::member::opened;
 use crate::volume::archive::LEARNER;
 use crate::volume::{MinFree, Tombstone};
@@ -113,7 +113,7 @@ pub(super) fn archive(member: &mut LocalMember, reason: ArchiveReason, why: &str
         reason.to_string()
     };
     let corrupt = reason == ArchiveReason::Corrupt;
-    set_aside(member, name, why, corrupt, |volume, archiving| {
+    archive_with(member, name, why, corrupt, |volume, archiving| {
         volume.archive(archiving).map(drop)
     })
 }
@@ -123,7 +123,7 @@ pub(super) fn keep_database(member: &mut LocalMember, why: &str) -> anyhow::Resu
     let file = member
         .awaited_snapshot()
         .ok_or_else(|| anyhow::anyhow!("the bootstrap claim is no longer known"))?;
-    set_aside(member, "recovered".to_owned(), why, false, |volume, archiving| {
+    archive_with(member, "recovered".to_owned(), why, false, |volume, archiving| {
         volume.keep_database(&file, archiving)
     })
 }
@@ -131,7 +131,7 @@ pub(super) fn keep_database(member: &mut LocalMember, why: &str) -> anyhow::Resu
 pub(super) fn prune_archives(member: &mut LocalMember) -> anyhow::Result<()> {
     let volume = opened(&mut member.volume)?;
     // Delete snapshots first, so that no archive is deleted because of the space that they take.
-    volume.forget_snapshots()?;
+    volume.delete_snapshots()?;
     volume.prune(KEEP, MIN_FREE)?;
     member.memory.pruned = true;
     Ok(())
@@ -141,7 +141,7 @@ pub(super) fn prune_archives(member: &mut LocalMember) -> anyhow::Result<()> {
 /// is deleted by other code.
 pub(super) fn archives_are_in_the_way(member: &LocalMember) -> bool {
     let volume = member.volume.as_ref().filter(|volume| !volume.identity().learner);
-    volume.is_some_and(|volume| volume.has_archives_in_the_way(MIN_FREE).unwrap_or(false))
+    volume.is_some_and(|volume| volume.needs_pruning(MIN_FREE).unwrap_or(false))
 }
 
 /// Requests another pruning of the archives if the disk has filled since the last one.

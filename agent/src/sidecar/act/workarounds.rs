@@ -20,7 +20,7 @@ impl Executor {
         // Without a launcher, etcd recovers by itself.
         if self.ctx.launcher.send_end().is_ok() {
             // Wait for the exit, so that a final response cannot get the learner promoted.
-            self.ends_within(FRESHNESS).await;
+            self.exits_within(FRESHNESS).await;
         }
     }
 
@@ -30,10 +30,10 @@ impl Executor {
             return;
         };
         member.observed.removal_refused_at = None;
-        member.forget_list();
+        member.invalidate_list();
         let moved = self.transfer(member, &leader, Identity { member: next, cluster }).await;
         tracing::info!(%next, error = moved.err().map(display), "the leader considers a follower disconnected; transferring leadership");
         // Responses that are still in flight name the previous leader.
-        self.ctx.requests.forget_statuses();
+        self.ctx.requests.cancel_statuses();
     }
 }

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::task::Task;
-use crate::etcd::authentication::{Login, disable, let_agents_in};
+use crate::etcd::authentication::{Login, create_agent_user, disable};
 use crate::etcd::{Etcd, Failure};
 use crate::kubernetes::WorkloadReader;
 use crate::pod::certificates::Certificates;
@@ -24,13 +24,13 @@ use crate::sidecar::member::MemberView;
 /// The interval before a failed step is retried.
 const RETRY: Duration = Duration::from_secs(5);
 /// The interval between checks, in case an administrator has deleted or restored the agents' user.
-const REST: Duration = Duration::from_secs(60);
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// The number of checks of only the agents' user between two full checks, whose login costs etcd 0.1 s.
-const BRIEF_LOOKS: u32 = 9;
+const QUICK_CHECKS: u32 = 9;
 /// The number of consecutive failures that are not published, because etcd may be changing its leader.
-const PATIENCE: u32 = 3;
+const FAILURE_THRESHOLD: u32 = 3;
 /// The same for a Secret that the kubelet has not mounted yet: 2.5 min.
-const KUBELETS_PATIENCE: u32 = 30;
+const MOUNT_FAILURE_THRESHOLD: u32 = 30;
 /// The timeout for confirming the requested state with the API server.
 const CONFIRMATION: Duration = Duration::from_secs(5);
 /// How long root's password must differ from the Secret's before it is changed. The kubelets update the pods one by
@@ -57,7 +57,7 @@ struct AuthReconciler {
 /// The task's input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct AuthInput {
-    wish: AuthWish,
+    desired: AuthWish,
     /// `Some` if the users were restored from the snapshot in the spec. Anyone with that snapshot can read all of its
     /// data anyway, so the agents take over without the old password.
     restored: Option<Restored>,
@@ -70,7 +70,7 @@ struct Restored {
 }
 
 /// Whether the record's cluster started from the snapshot in the spec, given that its founder started from some snapshot.
-fn is_of_restore(record: &Birth) -> bool {
+fn is_restored(record: &Birth) -> bool {
     record.restore.is_some() && record.predecessors.is_empty() && record.joins.is_empty() && !record.adopts
 }
 
@@ -80,9 +80,9 @@ struct AuthState {
     /// Whether authentication is enabled; `None` while that is unknown.
     enabled: Option<bool>,
     /// The message about the last step, and the number of consecutive failures.
-    said: String,
+    last_message: String,
     failures: u32,
-    brief_looks: u32,
+    quick_checks: u32,
     /// The password that was in the file at the last check.
     read: Option<String>,
     /// A password that is not known to be root's, and the time since which it should be.
@@ -148,63 +148,64 @@ impl Auth {
 
     /// Passes the requested state to the task. A migration can be rolled back, so it changes nothing while old members remain.
     pub(super) fn update(&self, view: &MemberView<'_>) {
-        let wish = if view.migrates() {
+        let desired = if view.migrates() {
             AuthWish::Nothing
         } else {
             self.workload.auth()
         };
         let founder = view.volume.map(|volume| volume.identity());
         let founder =
-            founder.filter(|it| it.restored_from.is_some() && view.observed.known_record().is_some_and(is_of_restore));
+            founder.filter(|it| it.restored_from.is_some() && view.observed.known_record().is_some_and(is_restored));
         let restored = founder.map(|it| Restored {
             own_token_key: it.own_token_key,
         });
         let is_active = view.leads && !self.workload.is_of_chart();
-        self.task.set(is_active.then_some(AuthInput { wish, restored }));
+        self.task.set(is_active.then_some(AuthInput { desired, restored }));
     }
 }
 
 impl AuthReconciler {
-    async fn run(mut self, mut wish: watch::Receiver<Option<AuthInput>>, state: watch::Sender<Option<AuthStatus>>) {
+    async fn run(mut self, mut desired: watch::Receiver<Option<AuthInput>>, state: watch::Sender<Option<AuthStatus>>) {
         loop {
-            let wanted = *wish.borrow_and_update();
+            let wanted = *desired.borrow_and_update();
             let pause = match wanted {
                 None => {
                     // The state may change before the local member leads again.
-                    (self.known.brief_looks, self.known.failures) = (0, 0);
+                    (self.known.quick_checks, self.known.failures) = (0, 0);
                     (self.known.enabled, self.known.other) = (None, None);
                     state.send_replace(None);
                     Duration::MAX
                 }
                 Some(wanted) => {
                     let settled = self.settle(wanted).await;
-                    self.tell(&settled, &state);
+                    self.publish(&settled, &state);
                     match settled {
-                        Ok(()) => REST,
+                        Ok(()) => CHECK_INTERVAL,
                         // Retry soon: rereading a file is cheap, and the first failures may be due to an election.
                         Err(AuthError::NoSecret(_)) => RETRY,
-                        Err(_) if self.known.failures < PATIENCE => RETRY,
-                        Err(_) => REST,
+                        Err(_) if self.known.failures < FAILURE_THRESHOLD => RETRY,
+                        Err(_) => CHECK_INTERVAL,
                     }
                 }
             };
-            if let Ok(Err(_)) = timeout(pause, wish.changed()).await {
+            if let Ok(Err(_)) = timeout(pause, desired.changed()).await {
                 return;
             }
         }
     }
 
     /// Logs a new result, and publishes it once it has persisted.
-    fn tell(&mut self, settled: &Result<(), AuthError>, state: &watch::Sender<Option<AuthStatus>>) {
+    fn publish(&mut self, settled: &Result<(), AuthError>, state: &watch::Sender<Option<AuthStatus>>) {
         let message = settled.as_ref().err().map(ToString::to_string).unwrap_or_default();
         self.known.failures = if message.is_empty() { 0 } else { self.known.failures + 1 };
-        if message != self.known.said {
-            tracing::info!(enabled = self.known.enabled, "etcd authentication: {message}");
-            self.known.said.clone_from(&message);
+        if message != self.known.last_message {
+            let state = if message.is_empty() { "settled" } else { &message };
+            tracing::info!(enabled = self.known.enabled, "etcd authentication: {state}");
+            self.known.last_message.clone_from(&message);
         }
         let patience = match settled {
-            Err(AuthError::NoSecret(_)) => KUBELETS_PATIENCE,
-            _ => PATIENCE,
+            Err(AuthError::NoSecret(_)) => MOUNT_FAILURE_THRESHOLD,
+            _ => FAILURE_THRESHOLD,
         };
         let lasts = self.known.failures == 0 || self.known.failures >= patience;
         if let Some(enabled) = self.known.enabled.filter(|_| lasts) {
@@ -217,35 +218,35 @@ impl AuthReconciler {
         }
     }
 
-    async fn settle(&mut self, AuthInput { wish, restored }: AuthInput) -> Result<(), AuthError> {
-        match wish {
+    async fn settle(&mut self, AuthInput { desired, restored }: AuthInput) -> Result<(), AuthError> {
+        match desired {
             AuthWish::On => self.enable(restored).await,
             AuthWish::Off => self.disable().await,
-            AuthWish::Nothing | AuthWish::Tell => self.look(wish).await,
+            AuthWish::Nothing | AuthWish::Tell => self.check(desired).await,
         }
     }
 
     /// Checks whether the agents have access, and with [`AuthWish::Tell`] also whether authentication is enabled.
-    async fn look(&mut self, wish: AuthWish) -> Result<(), AuthError> {
+    async fn check(&mut self, desired: AuthWish) -> Result<(), AuthError> {
         if self.etcd.locks_agents_out(&self.url).await? {
             self.known.enabled = Some(true);
             return Err(self.locked_out());
         }
-        if wish == AuthWish::Tell {
+        if desired == AuthWish::Tell {
             self.log_in(&self.password()).await?;
         }
         Ok(())
     }
 
     async fn disable(&mut self) -> Result<(), AuthError> {
-        self.known.brief_looks = 0;
+        self.known.quick_checks = 0;
         let login = self.log_in(&self.password()).await?;
-        if matches!(login, Login::NotAsked) {
+        if matches!(login, Login::AuthDisabled) {
             return Ok(());
         }
         self.confirm(AuthWish::Off).await?;
         match self.etcd.disable_authentication(&self.url).await {
-            Err(refusal) if refusal.is_of_user() => match login {
+            Err(refusal) if refusal.is_auth_error() => match login {
                 Login::Done(root) => disable(&self.url, *root).await?,
                 _ => return Err(self.locked_out()),
             },
@@ -264,15 +265,15 @@ impl AuthReconciler {
             return Err(AuthError::NoSecret(self.secret.clone()));
         }
         if self.known.read.as_ref() != Some(&password) {
-            (self.known.read, self.known.brief_looks) = (Some(password.clone()), 0);
+            (self.known.read, self.known.quick_checks) = (Some(password.clone()), 0);
         }
-        if self.known.brief_looks > 0 && self.etcd.lets_agents_in(&self.url, &self.user).await? {
-            self.known.brief_looks -= 1;
+        if self.known.quick_checks > 0 && self.etcd.has_root_role(&self.url, &self.user).await? {
+            self.known.quick_checks -= 1;
             return Ok(());
         }
-        self.known.brief_looks = 0;
+        self.known.quick_checks = 0;
         let login = self.log_in(&password).await?;
-        if matches!(login, Login::NotAsked) {
+        if matches!(login, Login::AuthDisabled) {
             self.confirm(AuthWish::On).await?;
             self.etcd
                 .enable_authentication(&self.url, &self.user, &password)
@@ -282,18 +283,18 @@ impl AuthReconciler {
             self.known.other = Some((password, Instant::now()));
             return Ok(());
         }
-        let known = self.etcd.lets_agents_in(&self.url, &self.user).await?;
+        let known = self.etcd.has_root_role(&self.url, &self.user).await?;
         match login {
             Login::Done(root) if !known => {
                 self.confirm(AuthWish::On).await?;
-                let_agents_in(&self.url, *root, &self.user).await?;
+                create_agent_user(&self.url, *root, &self.user).await?;
             }
             _ if !known => self.take_over(restored, &password).await?,
-            Login::OtherPassword => return self.adopt(&password).await,
+            Login::WrongPassword => return self.adopt(&password).await,
             _ => {}
         }
         self.known.other = None;
-        self.known.brief_looks = BRIEF_LOOKS;
+        self.known.quick_checks = QUICK_CHECKS;
         Ok(())
     }
 
@@ -312,7 +313,7 @@ impl AuthReconciler {
     /// Logs in as root, and records from the response whether authentication is enabled.
     async fn log_in(&mut self, password: &str) -> Result<Login, AuthError> {
         let login = self.etcd.log_in(&self.url, password).await?;
-        self.known.enabled = Some(!matches!(login, Login::NotAsked));
+        self.known.enabled = Some(!matches!(login, Login::AuthDisabled));
         Ok(login)
     }
 
@@ -332,10 +333,10 @@ impl AuthReconciler {
     }
 
     /// Confirms the requested state before etcd is changed, because a broken watch may be stale.
-    async fn confirm(&self, wish: AuthWish) -> Result<(), AuthError> {
+    async fn confirm(&self, desired: AuthWish) -> Result<(), AuthError> {
         let read = timeout(CONFIRMATION, self.workload.read()).await;
         match read {
-            Ok(Ok(Workload::Wants(_))) if self.workload.auth() == wish => Ok(()),
+            Ok(Ok(Workload::Wants(_))) if self.workload.auth() == desired => Ok(()),
             _ => Err(AuthError::Unconfirmed),
         }
     }
@@ -373,7 +374,7 @@ mod tests {
 
     /// Tries to disable authentication while the StatefulSet requests the given state. Returns the last request that
     /// etcd received.
-    async fn last_request(wish: AuthWish) -> String {
+    async fn last_request(desired: AuthWish) -> String {
         let etcd = MockEtcd::start(|path| match path.ends_with("/Authenticate") {
             true => Answer::Refusal("etcdserver: authentication failed, invalid user ID or password"),
             false => Answer::From(ClusterId(1)),
@@ -384,7 +385,7 @@ mod tests {
             let owner =
                 json!({ "apiVersion": "apps/v1", "kind": "StatefulSet", "name": "c", "uid": "s", "controller": true });
             let set = json!({
-                "metadata": { "name": "c", "uid": "s", "annotations": { AUTH: wish.text() } },
+                "metadata": { "name": "c", "uid": "s", "annotations": { AUTH: desired.text() } },
                 "spec": { "replicas": 1, "selector": {}, "serviceName": "c-peer", "template": {} },
             });
             let pod = json!({ "metadata": { "name": "c-0", "uid": "p", "ownerReferences": [owner] } });
@@ -410,12 +411,12 @@ mod tests {
         };
         let settled = reconciler
             .settle(AuthInput {
-                wish: AuthWish::Off,
+                desired: AuthWish::Off,
                 restored: None,
             })
             .await;
         api.abort();
-        assert_eq!(settled.is_ok(), wish == AuthWish::Off, "{settled:?}");
+        assert_eq!(settled.is_ok(), desired == AuthWish::Off, "{settled:?}");
         let asked = etcd.asked().pop().unwrap_or_default();
         asked.rsplit('/').next().unwrap_or_default().to_owned()
     }

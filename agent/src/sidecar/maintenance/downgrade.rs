@@ -25,7 +25,7 @@ use crate::sidecar::member::MemberView;
 use crate::sidecar::member::last_reports;
 
 /// The interval after a request, within which etcd's leader carries it out.
-const PAUSE: Duration = Duration::from_secs(5);
+const INTERVAL: Duration = Duration::from_secs(5);
 
 /// A request to etcd.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,7 +63,7 @@ impl Downgrade {
     pub(super) fn start(ctx: &Context) -> Self {
         Self {
             workload: ctx.workload.clone(),
-            task: Task::spawn(|step| ask(ctx.etcd.clone(), ctx.workload.clone(), ctx.local_url(), step)),
+            task: Task::spawn(|step| send_steps(ctx.etcd.clone(), ctx.workload.clone(), ctx.local_url(), step)),
         }
     }
 
@@ -106,8 +106,13 @@ fn next(facts: DowngradeFacts) -> Option<DowngradeStep> {
     }
 }
 
-async fn ask(etcd: Etcd, workload: Arc<WorkloadReader>, url: String, mut wish: watch::Receiver<Option<DowngradeStep>>) {
-    while let Ok(Some(step)) = wish.wait_for(Option::is_some).await.map(|step| *step) {
+async fn send_steps(
+    etcd: Etcd,
+    workload: Arc<WorkloadReader>,
+    url: String,
+    mut input: watch::Receiver<Option<DowngradeStep>>,
+) {
+    while let Ok(Some(step)) = input.wait_for(Option::is_some).await.map(|step| *step) {
         let asked = workload.downgrade();
         // The watch may be stale, and a pod of the earlier version may be about to start.
         let confirmed = workload.read().await.is_ok() && workload.downgrade() == asked;
@@ -122,7 +127,7 @@ async fn ask(etcd: Etcd, workload: Arc<WorkloadReader>, url: String, mut wish: w
                 Err(error) => tracing::info!(%error, "failed to set etcd's downgrade target to {target}"),
             }
         }
-        sleep(PAUSE).await;
+        sleep(INTERVAL).await;
     }
 }
 

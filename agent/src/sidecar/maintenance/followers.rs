@@ -10,7 +10,7 @@ use muster_membership::transferee::{self, Transferee};
 use muster_membership::{ClusterId, EtcdStatus, Identity};
 
 use crate::etcd::{Failure, ListedMember};
-use crate::net::secure_get::KeptConnections;
+use crate::net::secure_get::ConnectionPool;
 use crate::pod::config::Config;
 use crate::sidecar::context::Context;
 use crate::sidecar::leadership::Transfer;
@@ -120,7 +120,7 @@ impl Followers {
 /// reused.
 pub(super) async fn report_of(config: &Config, url: &str, identity: Identity) -> Option<StatusReport> {
     let host = url.split_once("://")?.1.rsplit_once(':')?.0;
-    let report = read_report(&KeptConnections::default(), config, host, PEER_TIMEOUT).await;
+    let report = read_report(&ConnectionPool::default(), config, host, PEER_TIMEOUT).await;
     report.ok().filter(|report| {
         report.member_id.is_some_and(|id| id.0 == identity.member.0)
             && report.cluster_id.is_some_and(|id| id.0 == identity.cluster.0)

@@ -14,7 +14,7 @@ use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
 /// The interval between checks while an alarm is raised.
-const PAUSE: Duration = Duration::from_secs(5);
+const INTERVAL: Duration = Duration::from_secs(5);
 
 /// The task, which is active while this agent leads and a `CORRUPT` alarm is raised.
 #[derive(Debug)]
@@ -39,6 +39,6 @@ async fn disarm(etcd: Etcd, url: String, mut raised: watch::Receiver<bool>) {
                 .for_each(|member| tracing::info!(%member, "disarmed the CORRUPT alarm of a former member")),
             Err(error) => tracing::info!(%error, "failed to check for CORRUPT alarms of former members"),
         }
-        sleep(PAUSE).await;
+        sleep(INTERVAL).await;
     }
 }

@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::followers::report_of;
-use crate::etcd::{Etcd, ListedMember, StatusAnswer};
+use crate::etcd::{Etcd, ListedMember, MemberStatus};
 use crate::pod::config::Config;
 use crate::sidecar::context::Context;
 use crate::sidecar::pod_metrics::{LastCompaction, MetricsPage};
@@ -29,7 +29,7 @@ const PERIOD: u64 = 60;
 /// The time between the two reads of the metrics that show whether a hash is ready.
 const CONFIRMATION: Duration = Duration::from_secs(5);
 /// The timeout for each request.
-const PATIENCE: Duration = Duration::from_secs(2);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of hashes to keep, because other agents may not have fetched the newest one yet.
 const KEPT: usize = 3;
 
@@ -98,14 +98,14 @@ impl HashCheckWorker {
             let clock = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
             let into_period = Duration::new(clock.as_secs() % PERIOD, clock.subsec_nanos());
             sleep(Duration::from_secs(PERIOD).saturating_sub(into_period)).await;
-            if let Err(error) = self.look().await {
+            if let Err(error) = self.check().await {
                 tracing::debug!("cannot compare the members' data: {error:#}");
             }
         }
     }
 
-    async fn look(&mut self) -> Result<()> {
-        let own = self.etcd.status(&self.url, PATIENCE).await?;
+    async fn check(&mut self) -> Result<()> {
+        let own = self.etcd.status(&self.url, REQUEST_TIMEOUT).await?;
         let member = own.status.identity.member;
         if self.member != Some(member) {
             (self.member, self.asked, self.judged) = (Some(member), None, None);
@@ -113,7 +113,7 @@ impl HashCheckWorker {
         }
         if let Some(revision) = self.new_hash().await? {
             self.asked = Some(revision);
-            let hash = self.etcd.data_hash(&self.url, revision, PATIENCE).await?;
+            let hash = self.etcd.data_hash(&self.url, revision, REQUEST_TIMEOUT).await?;
             // A hash computed on demand covers fewer revisions than the other members' hashes.
             ensure!(
                 hash.since < revision,
@@ -140,7 +140,7 @@ impl HashCheckWorker {
     async fn new_hash(&self) -> Result<Option<i64>> {
         let read = async || {
             anyhow::Ok(
-                MetricsPage::read(&self.url, METRICS_PORT, PATIENCE)
+                MetricsPage::read(&self.url, METRICS_PORT, REQUEST_TIMEOUT)
                     .await?
                     .last_compaction(),
             )
@@ -154,7 +154,7 @@ impl HashCheckWorker {
     }
 
     /// Compares the hashes with those of the other voters whose agents respond.
-    async fn compare(&mut self, own: &StatusAnswer) -> Result<()> {
+    async fn compare(&mut self, own: &MemberStatus) -> Result<()> {
         let mut voters = self.etcd.listed_members(&self.url).await?;
         voters.retain(|member| !member.learner);
         let others = voters.iter().filter(|other| Some(other.id) != self.member);
@@ -175,7 +175,7 @@ impl HashCheckWorker {
 
     /// The hashes that another member's agent reports. `None` if it reports none, or if its etcd has another version,
     /// which may hash differently.
-    async fn hashes_of(&self, other: &ListedMember, own: &StatusAnswer) -> Option<Vec<DataHash>> {
+    async fn hashes_of(&self, other: &ListedMember, own: &MemberStatus) -> Option<Vec<DataHash>> {
         let identity = Identity {
             member: other.id,
             ..own.status.identity

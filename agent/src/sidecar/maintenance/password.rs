@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::task::Task;
-use crate::etcd::authentication::{Login, let_agents_in, set_root_password};
+use crate::etcd::authentication::{Login, create_agent_user, set_root_password};
 use crate::etcd::{Failure, Session};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
@@ -22,10 +22,10 @@ use crate::sidecar::member::MemberView;
 const POLL: Duration = Duration::from_secs(1);
 /// The intervals between two checks with etcd: while something is wrong, and otherwise.
 const RETRY: Duration = Duration::from_secs(10);
-const REST: Duration = Duration::from_secs(60);
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The number of consecutive failures that are retried at once, and not reported.
-const PATIENCE: u32 = 3;
+const FAILURE_THRESHOLD: u32 = 3;
 /// The lengths that etcd can hash with bcrypt.
 const LENGTHS: RangeInclusive<usize> = 1..=72;
 
@@ -104,10 +104,10 @@ async fn run(ctx: Arc<Context>, mut input: watch::Receiver<Option<Local>>, probl
         };
         let state = Some((local.leads, ctx.etcd.session().map(Session::wanted)));
         let is_well = failures == 0 && local.responds && problem.borrow().is_none();
-        if state != checked || checked_at.elapsed() >= if is_well { REST } else { RETRY } {
+        if state != checked || checked_at.elapsed() >= if is_well { CHECK_INTERVAL } else { RETRY } {
             let result = settle(&ctx, local.leads, state != checked || !is_well).await;
             failures = if result.is_ok() { 0 } else { failures + 1 };
-            if result.is_ok() || failures > PATIENCE {
+            if result.is_ok() || failures > FAILURE_THRESHOLD {
                 (checked, checked_at) = (state, Instant::now());
                 // A learner refuses logins, and so does a member without a quorum.
                 problem.send_replace(result.unwrap_or_else(|error| local.leads.then_some(Problem::Failed(error))));
@@ -130,16 +130,16 @@ async fn settle(ctx: &Context, leads: bool, is_new: bool) -> Result<Option<Probl
         return Ok(Some(Problem::Unusable));
     }
     let mut login = etcd.log_in(&url, &wanted).await?;
-    if leads && matches!(login, Login::NotAsked) {
+    if leads && matches!(login, Login::AuthDisabled) {
         // Root may still exist from when authentication was last enabled.
         match etcd.change_password(&url, &wanted).await {
-            Err(failure) if !failure.is_of_user() => return Err(failure),
+            Err(failure) if !failure.is_auth_error() => return Err(failure),
             _ => etcd.enable_authentication(&url, &user, &wanted).await?,
         }
         tracing::info!("enabled etcd authentication");
     }
     for earlier in session.earlier(&wanted) {
-        if matches!(login, Login::OtherPassword)
+        if matches!(login, Login::WrongPassword)
             && let Login::Done(root) = etcd.log_in(&url, &earlier).await?
         {
             set_root_password(&url, *root, &wanted).await?;
@@ -148,9 +148,11 @@ async fn settle(ctx: &Context, leads: bool, is_new: bool) -> Result<Option<Probl
         }
     }
     match login {
-        Login::OtherPassword | Login::NoPassword => return Ok(Some(Problem::Rejected)),
+        Login::WrongPassword | Login::NoPassword => return Ok(Some(Problem::Rejected)),
         // Adopted or restored data lacks the user of the certificate with which etcdctl and backups connect.
-        Login::Done(root) if is_new && ctx.config.certificates.are_used() => let_agents_in(&url, *root, &user).await?,
+        Login::Done(root) if is_new && ctx.config.certificates.are_used() => {
+            create_agent_user(&url, *root, &user).await?
+        }
         _ => {}
     }
     session.accept(&wanted);

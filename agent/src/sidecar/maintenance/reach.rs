@@ -14,10 +14,10 @@ use crate::sidecar::member::MemberView;
 use crate::sidecar::pod_metrics::MetricsPage;
 
 /// The interval between two readings while all voters are connected, and while one is not.
-const REST: Duration = Duration::from_secs(10);
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const BUSY: Duration = Duration::from_secs(1);
 /// The consecutive readings without a connection after which a voter is reported. A restart of etcd takes fewer.
-const PATIENCE: u32 = 5;
+const FAILURE_THRESHOLD: u32 = 5;
 const TIMEOUT: Duration = Duration::from_secs(5);
 const RECEIVED: &str = "etcd_network_peer_received_bytes_total";
 
@@ -61,10 +61,10 @@ async fn work(url: String, mut voters: watch::Receiver<Vec<HexId>>, unreachable:
         } else if let Ok(page) = MetricsPage::read(&url, METRICS_PORT, TIMEOUT).await {
             misses = misses.after(&watched, &page);
         }
-        unreachable.send_replace(misses.at_least(PATIENCE));
+        unreachable.send_replace(misses.at_least(FAILURE_THRESHOLD));
         let pause = match (watched.is_empty(), misses.at_least(1).is_empty()) {
             (true, _) => Duration::MAX,
-            (false, true) => REST,
+            (false, true) => CHECK_INTERVAL,
             (false, false) => BUSY,
         };
         if let Ok(Err(_)) = timeout(pause, voters.changed()).await {
@@ -107,12 +107,15 @@ mod tests {
             MetricsPage::from(text.as_str())
         };
         let mut misses = Misses::default();
-        for reading in 0..=PATIENCE {
-            assert_eq!(misses.at_least(PATIENCE), []);
+        for reading in 0..=FAILURE_THRESHOLD {
+            assert_eq!(misses.at_least(FAILURE_THRESHOLD), []);
             misses = misses.after(&voters, &page(7, reading));
         }
         // Nothing was ever received from the last voter.
-        assert_eq!(misses.at_least(PATIENCE), [voters[0], voters[2]]);
-        assert_eq!(misses.after(&voters, &page(8, 99)).at_least(PATIENCE), [voters[2]]);
+        assert_eq!(misses.at_least(FAILURE_THRESHOLD), [voters[0], voters[2]]);
+        assert_eq!(
+            misses.after(&voters, &page(8, 99)).at_least(FAILURE_THRESHOLD),
+            [voters[2]]
+        );
     }
 }

@@ -22,7 +22,7 @@ use crate::sidecar::member::MemberView;
 /// The marker for a WAL whose replayed part has no entries of etcd 3.5.
 pub(crate) const ALL: u64 = 0;
 /// The interval between entries. The default 10,000 of etcd 3.6 take less than 2 min.
-const PAUSE: Duration = Duration::from_millis(10);
+const INTERVAL: Duration = Duration::from_millis(10);
 /// The backoff after a failure.
 const RETRY: Duration = Duration::from_secs(5);
 
@@ -71,11 +71,11 @@ fn next(release: &EtcdVersion, noted: Option<u64>, applied: u64, snapshot: impl 
     }
 }
 
-async fn add_entries(etcd: Etcd, url: String, mut wish: watch::Receiver<bool>) {
-    while wish.wait_for(|wish| *wish).await.is_ok() {
+async fn add_entries(etcd: Etcd, url: String, mut input: watch::Receiver<bool>) {
+    while input.wait_for(|input| *input).await.is_ok() {
         // Listing the alarms appends a Raft entry, and changes nothing.
         match etcd.alarms(&url).await {
-            Ok(()) => sleep(PAUSE).await,
+            Ok(()) => sleep(INTERVAL).await,
             Err(error) => {
                 tracing::debug!(%error, "failed to append an entry to the WAL");
                 sleep(RETRY).await;

@@ -5,7 +5,7 @@ use crate::sidecar::clock::wall_clock;
 use crate::volume::{self, Archiving, Volume};
 
 /// Describes the archive, and calls `how` to move the data there.
-pub(crate) fn set_aside(
+pub(crate) fn archive_with(
     member: &mut LocalMember,
     reason: String,
     why: &str,

@@ -8,7 +8,7 @@ use muster_membership::Time;
 use crate::wording::one_line::one_line;
 
 /// How long a connection must fail before it is reported. A pod starts in less time.
-const PATIENCE: Duration = Duration::from_secs(10);
+const REPORT_AFTER: Duration = Duration::from_secs(10);
 /// How long a failure counts without another attempt.
 const KEPT: Duration = Duration::from_secs(15);
 /// The shortest time between two changes of an error, each of which is written to the status.
@@ -51,7 +51,7 @@ impl FailedConnections {
 
     /// Adds the persistent failures to a seat's message. A command stays at the end, where it is easy to copy.
     pub(crate) fn explain(&self, why: String, now: Time) -> String {
-        let lasts = |it: &Failing| self.is_recent(now) && self.at >= Some(it.since.after(PATIENCE));
+        let lasts = |it: &Failing| self.is_recent(now) && self.at >= Some(it.since.after(REPORT_AFTER));
         let lasting = self.failing.iter().filter(|(_, it)| lasts(it)).take(MOST_NAMED);
         let named = Vec::from_iter(lasting.map(|(address, it)| format!("{address} ({})", it.error.1))).join(", ");
         match (named.is_empty(), why.contains("kubectl ")) {

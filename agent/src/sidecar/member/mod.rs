@@ -123,9 +123,9 @@ impl LocalMember {
     }
 
     /// Discards the member list and the requests for it in flight, because they predate a change.
-    pub(crate) fn forget_list(&mut self) {
+    pub(crate) fn invalidate_list(&mut self) {
         self.observed.list = Reading::default();
-        self.ctx.requests.forget_lists();
+        self.ctx.requests.cancel_lists();
     }
 
     /// Changes the identity file durably.

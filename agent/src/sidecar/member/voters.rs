@@ -99,7 +99,7 @@ mod tests {
     }
 
     /// Polls once per second from `from` to `to`. Returns whether any poll found a voter to wait for.
-    fn look(watch: &mut VoterWatch, from: u64, to: u64, list: &MemberList) -> bool {
+    fn poll(watch: &mut VoterWatch, from: u64, to: u64, list: &MemberList) -> bool {
         (from..to).filter(|at| watch.note(list, Time(at * 1_000))).count() > 0
     }
 
@@ -108,9 +108,9 @@ mod tests {
         let (one, learner, two) = (list(&[1], &[]), list(&[1], &[2]), list(&[1, 2], &[]));
         for (learns, risky) in [(0, false), (10, false), (59, false), (61, true)] {
             let mut watch = VoterWatch::default();
-            assert!(look(&mut watch, 0, 30, &one), "at first nothing is known");
-            assert!(!look(&mut watch, 30, 30 + learns, &learner));
-            assert_eq!(look(&mut watch, 30 + learns, 40 + learns, &two), risky, "{learns} s");
+            assert!(poll(&mut watch, 0, 30, &one), "at first nothing is known");
+            assert!(!poll(&mut watch, 30, 30 + learns, &learner));
+            assert_eq!(poll(&mut watch, 30 + learns, 40 + learns, &two), risky, "{learns} s");
         }
     }
 
@@ -122,8 +122,8 @@ mod tests {
             watch.note_start(true);
             // The bootstrap may have failed, and the seat may have joined another seat's cluster instead.
             watch.note_start(founds);
-            assert_eq!(look(&mut watch, 100, 105, &one), risky);
-            assert_eq!(look(&mut watch, 105, 110, &two), risky);
+            assert_eq!(poll(&mut watch, 100, 105, &one), risky);
+            assert_eq!(poll(&mut watch, 105, 110, &two), risky);
         }
     }
 
@@ -131,12 +131,12 @@ mod tests {
     fn the_age_of_a_learner_is_unknown_after_missed_polls() {
         let (one, learner, two) = (list(&[1], &[]), list(&[1], &[2]), list(&[1, 2], &[]));
         let mut watch = VoterWatch::default();
-        look(&mut watch, 0, 30, &one);
+        poll(&mut watch, 0, 30, &one);
         // etcd stalled for 1 min, and first reports the list from before the stall.
-        assert!(!look(&mut watch, 90, 91, &one));
-        assert!(look(&mut watch, 91, 95, &two));
+        assert!(!poll(&mut watch, 90, 91, &one));
+        assert!(poll(&mut watch, 91, 95, &two));
         let mut watch = VoterWatch::default();
-        look(&mut watch, 0, 30, &learner);
-        assert!(look(&mut watch, 30, 31, &two), "it was there at the first look");
+        poll(&mut watch, 0, 30, &learner);
+        assert!(poll(&mut watch, 30, 31, &two), "it was there at the first look");
     }
 }

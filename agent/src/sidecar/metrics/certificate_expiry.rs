@@ -15,8 +15,8 @@ pub(super) struct CertificateExpiry(pub(super) Certificates);
 
 impl Collector for CertificateExpiry {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-        let lives = self.0.lives();
-        if lives.is_empty() {
+        let validities = self.0.validities();
+        if validities.is_empty() {
             return Ok(());
         }
         type Edge = fn(&Validity) -> i64;
@@ -36,7 +36,7 @@ impl Collector for CertificateExpiry {
         for (name, help, value) in metrics {
             let kind: MetricType = ConstGauge::<i64>::TYPE;
             let mut family = encoder.encode_descriptor(name, help, None, kind)?;
-            for (certificate, life) in &lives {
+            for (certificate, life) in &validities {
                 let labels = [("certificate", *certificate)];
                 ConstGauge::new(value(life)).encode(family.encode_family(&labels)?)?;
             }

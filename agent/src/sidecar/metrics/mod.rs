@@ -100,7 +100,7 @@ pub(crate) fn count_requests(registry: &mut Registry, api: &RequestCounts, etcd:
     registry.register(
         "etcd_late_answers",
         "Responses from etcd that arrived after the poll that requested them",
-        etcd.late_answers.clone(),
+        etcd.late_responses.clone(),
     );
 }
 

@@ -20,7 +20,7 @@ use crate::sidecar::member::LocalMember;
 
 /// The responses of the external members.
 #[derive(Default)]
-pub(super) struct ElsewhereAnswers {
+pub(super) struct ExternalResponses {
     /// The Status of each, by its client URL.
     pub(super) statuses: BTreeMap<String, Reading<EtcdStatus>>,
     /// The versions that they report.
@@ -33,7 +33,7 @@ pub(super) struct ElsewhereAnswers {
 
 impl Observer {
     /// Requests each member's Status, if that is `needed`.
-    pub(super) async fn ask_elsewhere(&self, at: Time, needed: bool) -> ElsewhereAnswers {
+    pub(super) async fn poll_external(&self, at: Time, needed: bool) -> ExternalResponses {
         let asked = self
             .ctx
             .etcd
@@ -48,7 +48,7 @@ impl Observer {
                     .await;
                 (url, answer)
             });
-        let mut answers = ElsewhereAnswers::default();
+        let mut answers = ExternalResponses::default();
         for (url, answer) in join_all(asked).await {
             let status = match answer {
                 Ok((sent, answer)) => {
@@ -57,7 +57,7 @@ impl Observer {
                     Reading::saw(self.ctx.time(sent), answer.status)
                 }
                 Err(failure) => {
-                    answers.incomplete |= !failure.is_of_user();
+                    answers.incomplete |= !failure.is_auth_error();
                     let mut status = Reading::default();
                     status.fail(at, failure.unread());
                     status
@@ -70,7 +70,7 @@ impl Observer {
 
     /// Ensures the agents' access before the first seat joins. A member that denies it counts as refusing its Status, so
     /// no seat joins yet. A cluster that cannot be joined anyway is left alone.
-    pub(super) async fn seek_access(&mut self, member: &LocalMember, old: &mut ElsewhereAnswers) {
+    pub(super) async fn ensure_access(&mut self, member: &LocalMember, old: &mut ExternalResponses) {
         let record = member.observed.known_record();
         let pending = record.is_some_and(|record| record.phase == BirthPhase::Unclaimed);
         if !pending || old.incomplete || member.observed.version_gap.is_some() {
@@ -94,7 +94,7 @@ impl Observer {
 
     /// Records a limit of the seats that is too low for the old cluster. Request limits are probed only before the
     /// first seat joins. A member whose probe is inconclusive counts as not responding, so no seat joins yet.
-    pub(super) async fn compare_limits(&mut self, member: &mut LocalMember, old: &mut ElsewhereAnswers) {
+    pub(super) async fn compare_limits(&mut self, member: &mut LocalMember, old: &mut ExternalResponses) {
         let options = self.ctx.config.options().unwrap_or_default();
         let record = member.observed.known_record();
         let probes = record.is_some_and(|record| record.phase == BirthPhase::Unclaimed)
@@ -118,7 +118,7 @@ impl Observer {
     }
 }
 
-impl ElsewhereAnswers {
+impl ExternalResponses {
     /// The first external version whose minor version differs from that in the tag of `image`, if the tag has one.
     pub(super) fn gap(&self, image: &str) -> Option<VersionGap> {
         let here = Version::of_image(image)?.to_string();
@@ -154,9 +154,9 @@ mod tests {
 
     #[test]
     fn only_another_minor_version_is_a_gap_and_an_untagged_image_has_none() {
-        let answers = |releases: &[&str]| ElsewhereAnswers {
+        let answers = |releases: &[&str]| ExternalResponses {
             releases: releases.iter().map(|&release| release.to_owned()).collect(),
-            ..ElsewhereAnswers::default()
+            ..ExternalResponses::default()
         };
         let gap = |releases, image| answers(releases).gap(image).map(|gap| (gap.there, gap.here));
         let between = |there: &str, here: &str| Some((there.to_owned(), here.to_owned()));

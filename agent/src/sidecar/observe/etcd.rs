@@ -14,7 +14,7 @@ use super::peers::note_others;
 use super::read::{read_if, timed};
 use super::unread::Cause;
 use super::{ETCD_TIMEOUT, FENCE_TIMEOUT, PEER_TIMEOUT, STORED_TIMEOUT, new_learner, note_view, view};
-use crate::etcd::{DatabaseUsage, EtcdVersion, Failure, StatusAnswer, has_no_leader, stored_list};
+use crate::etcd::{DatabaseUsage, EtcdVersion, Failure, MemberStatus, has_no_leader, stored_list};
 use crate::kubernetes::PeerAddress;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::voters::settled_since;
@@ -47,7 +47,7 @@ struct Stored {
 
 impl Observer {
     /// Polls the members and records their responses. `list` requests a fenced list, preferably from the given cluster.
-    pub(super) async fn look_at_etcd(
+    pub(super) async fn observe_etcd(
         &mut self,
         member: &mut LocalMember,
         at: Time,
@@ -56,17 +56,17 @@ impl Observer {
     ) {
         let addresses = member.known_addresses();
         let (local, mut elsewhere, others, members) = tokio::join!(
-            self.ask_local(member),
+            self.poll_local(member),
             timed(
                 "external members",
-                self.ask_elsewhere(at, peers || member.has_old_members())
+                self.poll_external(at, peers || member.has_old_members())
             ),
-            timed("the other seats", self.ask_peers(at, &addresses, peers)),
-            timed("member list", self.ask_members(member, &addresses, list)),
+            timed("the other seats", self.poll_peers(at, &addresses, peers)),
+            timed("member list", self.poll_member_list(member, &addresses, list)),
         );
         if !elsewhere.statuses.is_empty() {
             member.observed.version_gap = elsewhere.gap(&self.ctx.config.etcd_image);
-            self.seek_access(member, &mut elsewhere).await;
+            self.ensure_access(member, &mut elsewhere).await;
             self.compare_limits(member, &mut elsewhere).await;
         }
         member.observed.elsewhere.extend(elsewhere.statuses);
@@ -99,18 +99,18 @@ impl Observer {
         self.note_leaderless(member, at, no_leader);
     }
 
-    async fn ask_local(&self, member: &LocalMember) -> LocalEtcd {
+    async fn poll_local(&self, member: &LocalMember) -> LocalEtcd {
         let running = member.observed.launcher == Launcher::Running;
         let url = self.ctx.local_url();
         let enough = if member.observed.is_new_learner(self.ctx.now()) {
-            new_learner::ANSWER_TIMEOUT
+            new_learner::RESPONSE_TIMEOUT
         } else {
             ETCD_TIMEOUT
         };
         let status = read_if(running, "the local etcd", ETCD_TIMEOUT, async {
             let (sent, answer) = self.ctx.requests.status(&url, PEER_TIMEOUT, sleep(enough)).await?;
             self.ctx.birth.saw_revisions([answer.usage.revision]);
-            let StatusAnswer { status, release, usage } = answer;
+            let MemberStatus { status, release, usage } = answer;
             let members = if status.learner {
                 None
             } else {
@@ -128,13 +128,13 @@ impl Observer {
             // Skip this for a new learner: its other ports are slow too, and it has no outage to report.
             Some(Err(cause)) if !member.observed.is_new_learner(self.ctx.now()) => LocalEtcd {
                 status: Some(Err(cause)),
-                stored: Some(self.ask_stored(member).await),
+                stored: Some(self.poll_stored(member).await),
             },
             status => LocalEtcd { status, stored: None },
         }
     }
 
-    async fn ask_stored(&self, member: &LocalMember) -> Stored {
+    async fn poll_stored(&self, member: &LocalMember) -> Stored {
         let (metrics, peer) = (self.ctx.local_host(METRICS_PORT), self.ctx.local_host(PEER_PORT));
         let no_leader = has_no_leader(&metrics, STORED_TIMEOUT).await;
         let no_leader = no_leader
@@ -150,7 +150,7 @@ impl Observer {
         Stored { no_leader, list }
     }
 
-    async fn ask_members(
+    async fn poll_member_list(
         &self,
         member: &LocalMember,
         addresses: &BTreeMap<Seat, PeerAddress>,

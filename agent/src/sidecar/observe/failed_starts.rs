@@ -28,7 +28,7 @@ impl Observer {
 }
 
 /// Resets the failed starts once etcd has responded.
-pub(super) fn forget_failed_starts(member: &mut LocalMember) {
+pub(super) fn reset_failed_starts(member: &mut LocalMember) {
     if member.observed.local.seen.is_some() {
         member.observed.failed_starts = None;
     }

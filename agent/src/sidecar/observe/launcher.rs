@@ -4,7 +4,7 @@ use muster_api::protocol::image::ETCDUTL;
 use muster_membership::{Launcher, Reading};
 
 use super::Observer;
-use crate::etcd::corruption::tells_of_corruption;
+use crate::etcd::corruption::reports_corruption;
 use crate::etcd::is_disk_full;
 use crate::sidecar::member::LocalMember;
 use crate::socket::protocol::{Exit, Lock};
@@ -14,9 +14,9 @@ use crate::wording::one_line::one_line;
 impl Observer {
     /// Records the launcher's state, and whether etcd's container is terminating, which it is once a preStop hook has
     /// called during this launcher process. When etcd exits, everything that was read from it is discarded.
-    pub(super) fn look_at_launcher(&mut self, member: &mut LocalMember) {
+    pub(super) fn observe_launcher(&mut self, member: &mut LocalMember) {
         let state = self.ctx.launcher.state();
-        let next = launcher(&state, |exit| self.says_corrupt(member, exit));
+        let next = launcher(&state, |exit| self.is_corruption_exit(member, exit));
         let before = std::mem::replace(&mut member.observed.launcher, next);
         member.observed.lacks_etcdutl = state.missing.iter().any(|name| name == ETCDUTL);
         self.count_failed_start(member, &state);
@@ -26,7 +26,7 @@ impl Observer {
         if !had_lock && matches!(member.observed.launcher, Launcher::AwaitingPlan { .. }) {
             // Another pod may have held the volume and changed its identity file.
             member.volume = None;
-            self.look_at_volume(member);
+            self.observe_volume(member);
             if member.observed.disk.rollback.held {
                 // Only a birth record that is read after the hold can release the volume.
                 member.observed.birth = Reading::default();
@@ -39,8 +39,8 @@ impl Observer {
             member.confirmed = None;
             member.observed.leaderless_since = None;
             member.observed.outage = None;
-            self.ctx.requests.forget_status(&self.ctx.local_url());
-            member.forget_list();
+            self.ctx.requests.cancel_status(&self.ctx.local_url());
+            member.invalidate_list();
         }
         let run = state.launch_id;
         if member.observed.hook_waits {
@@ -51,8 +51,8 @@ impl Observer {
     }
 
     /// Whether etcd reported corrupt data that it had opened before with the same image and options.
-    fn says_corrupt(&self, member: &LocalMember, exit: &Exit) -> bool {
-        let known = exit.stderr.iter().any(|line| tells_of_corruption(line));
+    fn is_corruption_exit(&self, member: &LocalMember, exit: &Exit) -> bool {
+        let known = exit.stderr.iter().any(|line| reports_corruption(line));
         let good = member.volume.as_ref().and_then(|v| v.identity().last_good.clone());
         known && !is_disk_full(&exit.stderr) && exit.signal.is_none() && good == Some(self.ctx.settings())
     }

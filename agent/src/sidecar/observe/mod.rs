@@ -24,7 +24,7 @@ use muster_membership::timing::{FRESHNESS, READ_TIMEOUT};
 use muster_membership::{MemberId, MemberList, Need, Observed, Reading, Time, Unread, Workload};
 use tokio::sync::watch;
 
-use self::failed_starts::forget_failed_starts;
+use self::failed_starts::reset_failed_starts;
 use self::old_limits::OldLimits;
 use self::old_users::OldUsers;
 pub(super) use self::peers::read_report;
@@ -35,7 +35,7 @@ use super::member::LocalMember;
 use super::rollback::observe::RollbackObserver;
 use crate::etcd::LIST_TIMEOUT;
 use crate::kubernetes::Slices;
-use crate::net::secure_get::KeptConnections;
+use crate::net::secure_get::ConnectionPool;
 use crate::socket::protocol::LaunchId;
 
 /// How long to wait for one etcd or agent. A later response from etcd is used in the next poll.
@@ -65,7 +65,7 @@ pub(crate) struct Observer {
     /// The StatefulSet, as the watch last reported it.
     hint: watch::Receiver<Option<Workload>>,
     /// The connections to other agents.
-    report_connections: KeptConnections,
+    report_connections: ConnectionPool,
     /// The launcher process during which a preStop hook called. The next process belongs to a new container.
     hook_called_in: Option<LaunchId>,
     /// Whether the EndpointSlices have shown this pod as terminating, which is final.
@@ -85,7 +85,7 @@ impl Observer {
         Self {
             ctx,
             hint,
-            report_connections: KeptConnections::default(),
+            report_connections: ConnectionPool::default(),
             hook_called_in: None,
             pod_terminating: false,
             exits_seen: 0,
@@ -98,10 +98,10 @@ impl Observer {
     /// Reads the local state, and everything in `needs`.
     pub(crate) async fn observe(&mut self, member: &mut LocalMember, needs: &BTreeSet<Need>) {
         self.note_own_url(member);
-        self.look_at_volume(member);
+        self.observe_volume(member);
         member.hooks.retain(|hook| !hook.is_gone());
         member.observed.hook_waits = !member.hooks.is_empty();
-        self.look_at_launcher(member);
+        self.observe_launcher(member);
         // Two changes between polls can cancel out, so comparing values is not enough.
         let changed = self.hint.has_changed().unwrap_or(false);
         let hint = *self.hint.borrow_and_update();
@@ -113,18 +113,18 @@ impl Observer {
             _ => None,
         });
         let peers = needs.contains(&Need::Peers);
-        self.look_at_api_server(member, at, needs, list.is_some()).await;
+        self.observe_api_server(member, at, needs, list.is_some()).await;
         if self.awaits_adoption(member) {
             // Adopt as soon as the birth record is known, or the core would refuse the volume in the meantime.
-            self.look_at_volume(member);
+            self.observe_volume(member);
         }
         member.observed.retires = self.ctx.workload.retires();
         member.observed.order_hinted = self.ctx.workload.has_order();
         member.observed.rollback_hinted = self.ctx.workload.has_rollback();
-        self.look_at_etcd(member, at, peers, list).await;
+        self.observe_etcd(member, at, peers, list).await;
         self.check_new_learner(member).await;
-        forget_failed_starts(member);
-        self.look_for_snapshot(member);
+        reset_failed_starts(member);
+        self.observe_snapshot(member);
         self.rollback.observe(&self.ctx, member).await;
         let now = self.ctx.now();
         if self.ctx.launcher.state().draining {
@@ -142,7 +142,7 @@ impl Observer {
     }
 
     /// Reads everything in `needs` concurrently. A member list also requires the addresses, if they are stale.
-    async fn look_at_api_server(&mut self, member: &mut LocalMember, at: Time, needs: &BTreeSet<Need>, list: bool) {
+    async fn observe_api_server(&mut self, member: &mut LocalMember, at: Time, needs: &BTreeSet<Need>, list: bool) {
         let stale = member
             .addresses
             .as_ref()
@@ -179,7 +179,7 @@ impl Observer {
         merge_reading(&mut member.observed.birth, at, birth);
         if let Some(record) = member.observed.known_record() {
             // The URLs are kept even if the birth record is later lost.
-            self.ctx.etcd.know_elsewhere(&record.joins);
+            self.ctx.etcd.set_external_urls(&record.joins);
         }
         merge_reading(&mut member.observed.status_cluster, at, status);
         merge_reading(&mut member.observed.published, at, published);
@@ -194,7 +194,7 @@ impl Observer {
                 member.observed.endpoint = Reading::saw(at, slices.own);
                 member.drain.note_slices(slices.own_serves, slices.higher_serving, at);
                 // An agent that restarted after releasing the preStop hook does not remember the hook.
-                self.pod_terminating |= slices.own_ends;
+                self.pod_terminating |= slices.own_terminating;
                 member.observed.container_ends |= self.pod_terminating;
                 let peers = slices.peers.values().map(|address| self.ctx.client_url(address));
                 let known = peers.chain([self.ctx.local_url()]).chain(self.ctx.etcd.elsewhere());

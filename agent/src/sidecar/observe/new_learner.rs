@@ -11,7 +11,7 @@ use crate::sidecar::member::LocalMember;
 use crate::sidecar::pod_metrics::MetricsPage;
 
 /// How long each Status request to a new learner is waited for. A later response counts in the next iteration.
-pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_millis(40);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_millis(40);
 /// The timeout for its metrics.
 const METRICS_TIMEOUT: Duration = Duration::from_millis(200);
 
@@ -32,7 +32,7 @@ impl Observer {
             && self
                 .ctx
                 .requests
-                .status(&url, FRESHNESS, sleep(ANSWER_TIMEOUT))
+                .status(&url, FRESHNESS, sleep(RESPONSE_TIMEOUT))
                 .await
                 .is_err()
     }

@@ -12,7 +12,7 @@ use muster_membership::LimitGap;
 use crate::etcd::{DatabaseUsage, Etcd, Failure};
 
 /// How long the probe results are cached.
-const KEPT: Duration = Duration::from_secs(30);
+const CACHE_TTL: Duration = Duration::from_secs(30);
 
 /// The result of the last probes for request limits.
 #[derive(Debug, Default)]
@@ -30,7 +30,7 @@ impl OldLimits {
         options: &[String],
     ) -> Result<Option<LimitGap>, (String, Failure)> {
         if let Some((at, gap)) = &self.0
-            && at.elapsed() <= KEPT
+            && at.elapsed() <= CACHE_TTL
         {
             return Ok(gap.clone());
         }

@@ -10,11 +10,11 @@ use futures::future::join_all;
 use muster_membership::Unread;
 
 use super::unread::Cause;
-use crate::etcd::authentication::{Access, Login, let_agents_in};
+use crate::etcd::authentication::{Access, Login, create_agent_user};
 use crate::etcd::{Etcd, Failure};
 
 /// How long a result is cached. A check appends to the old cluster's Raft log, and a login costs it 0.1 s.
-const KEPT: Duration = Duration::from_secs(5);
+const CACHE_TTL: Duration = Duration::from_secs(5);
 
 /// What the agents present to the old cluster.
 #[derive(Clone, PartialEq, Eq)]
@@ -90,7 +90,7 @@ impl OldUsers {
     /// The URL of a member that does not, and the cause.
     pub(super) async fn admit(&mut self, etcd: &Etcd, urls: &[String], credentials: Credentials) -> Outcome {
         if let Some((at, presented, outcome)) = &self.0
-            && at.elapsed() <= KEPT
+            && at.elapsed() <= CACHE_TTL
             && *presented == credentials
         {
             return outcome.clone();
@@ -131,14 +131,14 @@ async fn as_root(etcd: &Etcd, url: &str, credentials: &Credentials, denied: bool
         };
     };
     match etcd.log_in(url, &password).await? {
-        Login::OtherPassword => Err(Lockout::WrongPassword(secret)),
+        Login::WrongPassword => Err(Lockout::WrongPassword(secret)),
         Login::NoPassword if denied => Err(Lockout::RootHasNoPassword(user)),
         Login::Done(root) if denied => {
-            let_agents_in(url, *root, &user).await?;
+            create_agent_user(url, *root, &user).await?;
             tracing::info!(user, "created the agents' user in the old cluster");
             Ok(())
         }
-        Login::Done(_) | Login::NoPassword | Login::NotAsked => Ok(()),
+        Login::Done(_) | Login::NoPassword | Login::AuthDisabled => Ok(()),
     }
 }
 

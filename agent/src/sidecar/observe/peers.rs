@@ -16,9 +16,9 @@ use super::Observer;
 use super::PEER_TIMEOUT;
 use super::read::{merge_reading, timed};
 use super::unread::Cause;
-use crate::etcd::{Failure, StatusAnswer};
+use crate::etcd::{Failure, MemberStatus};
 use crate::kubernetes::PeerAddress;
-use crate::net::secure_get::KeptConnections;
+use crate::net::secure_get::ConnectionPool;
 use crate::pod::certificates::Certificates;
 use crate::pod::config::Config;
 use crate::sidecar::member::LocalMember;
@@ -47,7 +47,7 @@ pub(super) struct OtherSeat {
 
 impl Observer {
     /// Queries the etcd and the agent of every other seat concurrently.
-    pub(super) async fn ask_peers(
+    pub(super) async fn poll_peers(
         &self,
         at: Time,
         addresses: &BTreeMap<Seat, PeerAddress>,
@@ -58,13 +58,13 @@ impl Observer {
         }
         let asked = addresses
             .iter()
-            .map(|(seat, address)| async move { (*seat, self.ask_peer(at, *seat, address).await) });
+            .map(|(seat, address)| async move { (*seat, self.poll_peer(at, *seat, address).await) });
         Some(join_all(asked).await.into_iter().collect())
     }
 
-    async fn ask_peer(&self, at: Time, seat: Seat, address: &PeerAddress) -> OtherSeat {
+    async fn poll_peer(&self, at: Time, seat: Seat, address: &PeerAddress) -> OtherSeat {
         let url = self.ctx.client_url(address);
-        let (status, report) = self.ask_both(&url, seat, address).await;
+        let (status, report) = self.poll_etcd_and_agent(&url, seat, address).await;
         let failures = self.failures(seat, address, status.as_ref().err(), &report);
         let mut peer = Peer {
             terminating: address.terminating,
@@ -145,12 +145,12 @@ impl Observer {
 
     /// Queries a seat's etcd and agent concurrently. Does not wait for a starting learner, which would delay every poll
     /// of every other seat.
-    async fn ask_both(
+    async fn poll_etcd_and_agent(
         &self,
         url: &str,
         seat: Seat,
         address: &PeerAddress,
-    ) -> (Result<(Instant, StatusAnswer), Failure>, anyhow::Result<StatusReport>) {
+    ) -> (Result<(Instant, MemberStatus), Failure>, anyhow::Result<StatusReport>) {
         let starts = Notify::new();
         let enough = async {
             starts.notified().await;
@@ -172,7 +172,7 @@ impl Observer {
 
 /// The revisions that another seat reports. Agents of earlier releases do not report their member's, so etcd's own
 /// counts too. Addresses are reused, so etcd must belong to the cluster that the agent reports.
-fn revisions(report: &StatusReport, etcd: Option<&StatusAnswer>) -> impl Iterator<Item = u64> + use<> {
+fn revisions(report: &StatusReport, etcd: Option<&MemberStatus>) -> impl Iterator<Item = u64> + use<> {
     let cluster = report.cluster_id.map(|id| ClusterId(id.0));
     let etcd = etcd.filter(|etcd| Some(etcd.status.identity.cluster) == cluster);
     let shown = [
@@ -217,7 +217,7 @@ fn starts_as_learner(report: &StatusReport) -> bool {
 /// # Errors
 /// There is no response within `within`, or it is not a report.
 pub(crate) async fn read_report(
-    connections: &KeptConnections,
+    connections: &ConnectionPool,
     config: &Config,
     host: &str,
     within: Duration,
@@ -245,7 +245,7 @@ pub(crate) async fn read_report(
 /// # Errors
 /// Those of [`read_report`], or the report is from another pod.
 async fn fetch_report(
-    connections: &KeptConnections,
+    connections: &ConnectionPool,
     config: &Config,
     seat: Seat,
     address: &PeerAddress,
@@ -253,7 +253,7 @@ async fn fetch_report(
 ) -> anyhow::Result<StatusReport> {
     let host = &address.host;
     let report = read_report(connections, config, host, within).await?;
-    if !is_of(&report, config, seat, address) {
+    if !is_from(&report, config, seat, address) {
         let StatusReport {
             pod, pod_uid, cluster, ..
         } = &report;
@@ -278,7 +278,7 @@ fn settled(report: &StatusReport) -> Option<(ClusterId, BTreeSet<MemberId>)> {
 }
 
 /// Whether the report is from this cluster's pod for `seat`. Another pod may have reused the address.
-fn is_of(report: &StatusReport, config: &Config, seat: Seat, address: &PeerAddress) -> bool {
+fn is_from(report: &StatusReport, config: &Config, seat: Seat, address: &PeerAddress) -> bool {
     // An agent of format version 1 does not name its namespace.
     let namespace = report.namespace.as_ref().is_none_or(|name| *name == config.namespace);
     let pod = address.uid.as_ref().is_some_and(|uid| *uid == report.pod_uid);
@@ -351,7 +351,7 @@ mod tests {
             stream.write_all((head + &body).as_bytes()).await.unwrap();
         };
         let settings = config();
-        let connections = KeptConnections::default();
+        let connections = ConnectionPool::default();
         let fetch = fetch_report(&connections, &settings, Seat(1), &address, Duration::from_secs(30));
         let (answer, ()) = tokio::join!(fetch, serve);
         answer.is_ok()

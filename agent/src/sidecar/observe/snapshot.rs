@@ -13,7 +13,7 @@ impl Observer {
     /// Records whether the snapshot to restore from is on the volume. If the pod terminates during the restore, this
     /// stops the restore: the bootstrap claim can be returned only before there is data, and the next pod may have
     /// another volume.
-    pub(super) fn look_for_snapshot(&self, member: &mut LocalMember) {
+    pub(super) fn observe_snapshot(&self, member: &mut LocalMember) {
         let here = member.observed.disk.wal.is_none() && member.awaited_snapshot().is_some_and(|file| file.exists());
         let founder = member
             .observed
@@ -33,7 +33,7 @@ impl Observer {
             && member.awaited_snapshot().is_some_and(|file| file.exists())
             && !self.ctx.exited_with_full_disk()
             && let Some(volume) = &member.volume
-            && let Err(error) = volume.forget_snapshots()
+            && let Err(error) = volume.delete_snapshots()
         {
             tracing::warn!(%error, "failed to delete an unusable snapshot");
         }

@@ -12,7 +12,7 @@ use crate::volume::{Volume, VolumeError};
 
 impl Observer {
     /// Opens the volume if necessary, and records its contents.
-    pub(super) fn look_at_volume(&self, member: &mut LocalMember) {
+    pub(super) fn observe_volume(&self, member: &mut LocalMember) {
         let was_open = member.volume.is_some();
         if let Err(error) = self.open_volume(member) {
             member.observed.disk = Disk {
@@ -60,10 +60,10 @@ impl Observer {
             Some(volume) => Ok(volume),
             None => Volume::open(root, pod, &home, rand::random()),
         };
-        let from_elsewhere = opened
+        let is_foreign = opened
             .as_ref()
             .map_or_else(is_of_another, |volume| volume.identity().home.is_none());
-        member.volume = Some(match from_elsewhere && self.adopts(member) {
+        member.volume = Some(match is_foreign && self.adopts(member) {
             true => Volume::adopt(root, pod, home, rand::random())?,
             false => opened?,
         });

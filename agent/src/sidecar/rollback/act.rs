@@ -7,7 +7,7 @@ use muster_membership::{Reading, RollbackStep};
 
 use crate::sidecar::context::Context;
 use crate::sidecar::flags::restore_args;
-use crate::sidecar::member::archive::set_aside;
+use crate::sidecar::member::archive::archive_with;
 use crate::sidecar::member::{LocalMember, opened};
 use crate::socket::protocol::{PrepareOrder, RestoreOrder};
 use crate::volume::archive::ROLLED_BACK;
@@ -114,7 +114,7 @@ fn replace(member: &mut LocalMember, why: &str) -> anyhow::Result<()> {
     };
     let (claim, id, file) = known().context("the bootstrap claim is no longer known")?;
     member.update_volume(|identity| identity.claim = Some(claim))?;
-    set_aside(member, ROLLED_BACK.to_owned(), why, false, |volume, archiving| {
+    archive_with(member, ROLLED_BACK.to_owned(), why, false, |volume, archiving| {
         volume.replace_with_staged(&id, &file, archiving)
     })
 }

@@ -44,7 +44,7 @@ impl FakeLauncher {
         protocol::send(&mut self.to, &message).await.unwrap();
     }
 
-    async fn hear(&mut self) -> Option<FromAgent> {
+    async fn receive(&mut self) -> Option<FromAgent> {
         tokio::time::timeout(Duration::from_secs(10), self.lines.next())
             .await
             .expect("nothing is said")
@@ -102,7 +102,7 @@ async fn the_phase_is_tracked_from_start_to_exit() {
     let order = StartOrder::plain(8, vec!["--name=a".to_owned()], "d".into());
     server.launcher.send_start(order.clone()).unwrap();
     assert_eq!(server.launcher.state().phase, LauncherPhase::Starting { plan: 8 });
-    assert_eq!(launcher.hear().await, Some(FromAgent::Start(order)));
+    assert_eq!(launcher.receive().await, Some(FromAgent::Start(order)));
 
     launcher.say(ToAgent::Started { pid: 77, plan: 8 }).await;
     state(&server, |state| {
@@ -110,10 +110,10 @@ async fn the_phase_is_tracked_from_start_to_exit() {
     })
     .await;
     server.launcher.send_stop().unwrap();
-    assert_eq!(launcher.hear().await, Some(FromAgent::Stop));
+    assert_eq!(launcher.receive().await, Some(FromAgent::Stop));
 
     launcher.say(ToAgent::Exited(exit(8))).await;
-    assert_eq!(launcher.hear().await, Some(FromAgent::Noted { plan: 8 }));
+    assert_eq!(launcher.receive().await, Some(FromAgent::Noted { plan: 8 }));
     let ended = server.launcher.state();
     assert_eq!(
         (ended.phase, ended.last_exit, ended.exits),
@@ -141,7 +141,7 @@ async fn the_state_survives_a_reconnect() {
     let running = Activity::Running { pid: 3, plan: 2 };
     let mut launcher = FakeLauncher::hello(&path, 5, running).await;
     launcher.say(ToAgent::Exited(exit(1))).await;
-    launcher.hear().await;
+    launcher.receive().await;
     drop(launcher);
     let lost = state(&server, |state| !state.connected && state.launch_id.is_some()).await;
     assert_eq!(lost.last_exit, Some(exit(1)));
@@ -165,9 +165,9 @@ async fn a_new_launcher_replaces_a_lingering_one() {
 
     // The old launcher's messages are ignored, and its disconnect does not affect the new launcher.
     old.say(ToAgent::Started { pid: 4, plan: 4 }).await;
-    assert_eq!(old.hear().await, None);
+    assert_eq!(old.receive().await, None);
     server.launcher.send_stop().unwrap();
-    assert_eq!(new.hear().await, Some(FromAgent::Stop));
+    assert_eq!(new.receive().await, Some(FromAgent::Stop));
     let now = server.launcher.state();
     assert!(now.connected);
     assert_eq!(now.phase, LauncherPhase::Idle);
@@ -259,7 +259,7 @@ async fn dropping_the_server_closes_its_connections() {
     let mut launcher = FakeLauncher::hello(&path, 5, Activity::Idle).await;
     state(&server, |state| state.connected).await;
     drop(server);
-    assert_eq!(launcher.hear().await, None);
+    assert_eq!(launcher.receive().await, None);
 }
 
 #[tokio::test]
@@ -269,20 +269,20 @@ async fn a_hook_receives_progress_and_its_disconnect_is_detected() {
     let mut hook = FakeLauncher::connect(&path).await;
     hook.say(ToAgent::Leave {}).await;
     let request = server.leaves.recv().await.unwrap();
-    assert!(matches!(hook.hear().await, Some(FromAgent::LeaveProgress { .. })));
+    assert!(matches!(hook.receive().await, Some(FromAgent::LeaveProgress { .. })));
     request.progress("waiting for a leader");
     let progress = FromAgent::LeaveProgress {
         why: "waiting for a leader".to_owned(),
     };
-    assert_eq!(hook.hear().await, Some(progress));
+    assert_eq!(hook.receive().await, Some(progress));
     assert!(!request.is_gone());
     request.done(true, "left");
     let done = FromAgent::LeaveDone {
         left: true,
         why: "left".to_owned(),
     };
-    assert_eq!(hook.hear().await, Some(done));
-    assert_eq!(hook.hear().await, None);
+    assert_eq!(hook.receive().await, Some(done));
+    assert_eq!(hook.receive().await, None);
 
     let mut hook = FakeLauncher::connect(&path).await;
     hook.say(ToAgent::Leave {}).await;
@@ -300,12 +300,12 @@ async fn a_waiting_hook_receives_heartbeats() {
     hook.say(ToAgent::Leave {}).await;
     let request = server.leaves.recv().await.unwrap();
     request.progress("waiting");
-    let mut heard = 0;
+    let mut received = 0;
     let waiting = FromAgent::LeaveProgress {
         why: "waiting".to_owned(),
     };
-    while heard < 3 {
-        heard += u32::from(hook.hear().await == Some(waiting.clone()));
+    while received < 3 {
+        received += u32::from(hook.receive().await == Some(waiting.clone()));
     }
 }
 

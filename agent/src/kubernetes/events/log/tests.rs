@@ -57,7 +57,7 @@ fn removal(member: u64) -> Option<(&'static str, Seat)> {
 }
 
 /// Observes a state, and returns the reasons of the resulting Events.
-fn look(log: &mut EventLog, at: u64, phase: Phase, quorum: Quorum) -> Vec<&'static str> {
+fn observe(log: &mut EventLog, at: u64, phase: Phase, quorum: Quorum) -> Vec<&'static str> {
     let events = log.state_seen(phase, quorum, "for a reason", Seat(0), Time(at));
     events.into_iter().map(|event| event.reason.name()).collect()
 }
@@ -83,7 +83,7 @@ fn an_ordered_removal_is_reported_for_the_lost_seat() {
 fn steady_state_has_no_events() {
     let mut log = EventLog::default();
     for at in 0..10 {
-        assert!(look(&mut log, at * 200_000, Phase::Voter, Quorum::Ok).is_empty());
+        assert!(observe(&mut log, at * 200_000, Phase::Voter, Quorum::Ok).is_empty());
     }
 }
 
@@ -91,23 +91,23 @@ fn steady_state_has_no_events() {
 fn waiting_and_joining_phases_have_no_events() {
     let mut log = EventLog::default();
     for phase in [Phase::Waiting, Phase::Joining, Phase::Learner] {
-        assert!(look(&mut log, 0, phase, Quorum::Unknown).is_empty(), "{phase:?}");
+        assert!(observe(&mut log, 0, phase, Quorum::Unknown).is_empty(), "{phase:?}");
     }
 }
 
 #[test]
 fn a_promotion_is_reported_once() {
     let mut log = EventLog::default();
-    look(&mut log, 0, Phase::Learner, Quorum::Ok);
-    assert_eq!(look(&mut log, 1, Phase::Voter, Quorum::Ok), ["Promoted"]);
-    assert!(look(&mut log, 2, Phase::Voter, Quorum::Ok).is_empty());
+    observe(&mut log, 0, Phase::Learner, Quorum::Ok);
+    assert_eq!(observe(&mut log, 1, Phase::Voter, Quorum::Ok), ["Promoted"]);
+    assert!(observe(&mut log, 2, Phase::Voter, Quorum::Ok).is_empty());
 }
 
 #[test]
 fn an_agent_restart_causes_no_event() {
     for phase in [Phase::Voter, Phase::Leaving, Phase::Left, Phase::Learner] {
         assert!(
-            look(&mut EventLog::default(), 0, phase, Quorum::Ok).is_empty(),
+            observe(&mut EventLog::default(), 0, phase, Quorum::Ok).is_empty(),
             "{phase:?}"
         );
     }
@@ -116,11 +116,11 @@ fn an_agent_restart_causes_no_event() {
 #[test]
 fn refusal_and_loss_are_reported_on_the_first_observation() {
     assert_eq!(
-        look(&mut EventLog::default(), 0, Phase::Refused, Quorum::Unknown),
+        observe(&mut EventLog::default(), 0, Phase::Refused, Quorum::Unknown),
         ["Refused"]
     );
     assert_eq!(
-        look(&mut EventLog::default(), 0, Phase::Lost, Quorum::Unknown),
+        observe(&mut EventLog::default(), 0, Phase::Lost, Quorum::Unknown),
         ["ClusterLost"]
     );
 }
@@ -128,40 +128,43 @@ fn refusal_and_loss_are_reported_on_the_first_observation() {
 #[test]
 fn a_flapping_phase_is_rate_limited() {
     let mut log = EventLog::default();
-    assert_eq!(look(&mut log, 0, Phase::Lost, Quorum::Unknown), ["ClusterLost"]);
-    look(&mut log, 1, Phase::Waiting, Quorum::Unknown);
-    assert!(look(&mut log, 2, Phase::Lost, Quorum::Unknown).is_empty());
-    look(&mut log, 3, Phase::Waiting, Quorum::Unknown);
-    assert_eq!(look(&mut log, 600_000, Phase::Lost, Quorum::Unknown), ["ClusterLost"]);
+    assert_eq!(observe(&mut log, 0, Phase::Lost, Quorum::Unknown), ["ClusterLost"]);
+    observe(&mut log, 1, Phase::Waiting, Quorum::Unknown);
+    assert!(observe(&mut log, 2, Phase::Lost, Quorum::Unknown).is_empty());
+    observe(&mut log, 3, Phase::Waiting, Quorum::Unknown);
+    assert_eq!(
+        observe(&mut log, 600_000, Phase::Lost, Quorum::Unknown),
+        ["ClusterLost"]
+    );
 }
 
 #[test]
 fn a_resumed_member_is_reported_once_it_serves() {
     let mut log = EventLog::default();
     log.step_done(&Action::Start(StartPlan::Resume), None, Time(0));
-    assert!(look(&mut log, 1, Phase::Joining, Quorum::Unknown).is_empty());
-    assert!(look(&mut log, 2, Phase::Voter, Quorum::Unknown).is_empty());
-    assert_eq!(look(&mut log, 3, Phase::Voter, Quorum::Ok), ["Resumed"]);
-    assert!(look(&mut log, 4, Phase::Voter, Quorum::Ok).is_empty());
+    assert!(observe(&mut log, 1, Phase::Joining, Quorum::Unknown).is_empty());
+    assert!(observe(&mut log, 2, Phase::Voter, Quorum::Unknown).is_empty());
+    assert_eq!(observe(&mut log, 3, Phase::Voter, Quorum::Ok), ["Resumed"]);
+    assert!(observe(&mut log, 4, Phase::Voter, Quorum::Ok).is_empty());
 }
 
 #[test]
 fn quorum_loss_and_recovery_are_reported() {
     let mut log = EventLog::default();
-    look(&mut log, 0, Phase::Voter, Quorum::Ok);
-    assert_eq!(look(&mut log, 1, Phase::Voter, Quorum::Lost), ["NoQuorum"]);
+    observe(&mut log, 0, Phase::Voter, Quorum::Ok);
+    assert_eq!(observe(&mut log, 1, Phase::Voter, Quorum::Lost), ["NoQuorum"]);
     // etcd restarts.
-    assert!(look(&mut log, 2, Phase::Joining, Quorum::Unknown).is_empty());
-    assert!(look(&mut log, 3, Phase::Voter, Quorum::Lost).is_empty());
-    assert_eq!(look(&mut log, 4, Phase::Voter, Quorum::Ok), ["QuorumBack"]);
+    assert!(observe(&mut log, 2, Phase::Joining, Quorum::Unknown).is_empty());
+    assert!(observe(&mut log, 3, Phase::Voter, Quorum::Lost).is_empty());
+    assert_eq!(observe(&mut log, 4, Phase::Voter, Quorum::Ok), ["QuorumBack"]);
     // The quorum flaps.
-    assert!(look(&mut log, 5, Phase::Voter, Quorum::Lost).is_empty());
-    assert!(look(&mut log, 6, Phase::Voter, Quorum::Ok).is_empty());
-    assert!(look(&mut log, 7, Phase::Voter, Quorum::Lost).is_empty());
+    assert!(observe(&mut log, 5, Phase::Voter, Quorum::Lost).is_empty());
+    assert!(observe(&mut log, 6, Phase::Voter, Quorum::Ok).is_empty());
+    assert!(observe(&mut log, 7, Phase::Voter, Quorum::Lost).is_empty());
     // The quorum stays lost.
     let later = 1 + 60_000;
-    assert_eq!(look(&mut log, later, Phase::Voter, Quorum::Lost), ["NoQuorum"]);
-    assert_eq!(look(&mut log, later + 1, Phase::Voter, Quorum::Ok), ["QuorumBack"]);
+    assert_eq!(observe(&mut log, later, Phase::Voter, Quorum::Lost), ["NoQuorum"]);
+    assert_eq!(observe(&mut log, later + 1, Phase::Voter, Quorum::Ok), ["QuorumBack"]);
 }
 
 #[test]

@@ -12,13 +12,13 @@ use crate::sidecar::maintenance::followers::Follower;
 const FASTER: u32 = 4;
 /// The minimum time that a new leader keeps leadership. Whatever requested the transfer may be about to stop the
 /// previous leader.
-const FIRST_PAUSE: Duration = Duration::from_secs(30);
+const INITIAL_DELAY: Duration = Duration::from_secs(30);
 /// The minimum time between two such transfers in a cluster.
-const TRANSFER_PAUSE: Duration = Duration::from_secs(300);
+const TRANSFER_COOLDOWN: Duration = Duration::from_secs(300);
 /// The backoff after a failed transfer. etcd drops writes during each attempt.
-const FAILURE_PAUSE: Duration = Duration::from_secs(60);
+const FAILURE_BACKOFF: Duration = Duration::from_secs(60);
 /// How long a member that gave up leadership does not get it back in this way. Its disk may be slow only while it leads.
-const RETURN_PAUSE: Duration = Duration::from_secs(3_600);
+const RETURN_COOLDOWN: Duration = Duration::from_secs(3_600);
 
 const RATE_LIMITED: &str = "leadership was transferred for a slow disk less than 5 min ago";
 
@@ -64,9 +64,9 @@ impl SlowLeader {
     pub(super) fn may_transfer(&self) -> Result<(), &'static str> {
         match (self.hold, self.last_attempt) {
             (Some(why), _) => Err(why),
-            _ if self.led_for < FIRST_PAUSE => Err("it has just become the leader"),
-            (_, Some((ago, true))) if ago < FAILURE_PAUSE => Err("the last transfer failed less than 1 min ago"),
-            (_, Some((ago, false))) if ago < TRANSFER_PAUSE => Err(RATE_LIMITED),
+            _ if self.led_for < INITIAL_DELAY => Err("it has just become the leader"),
+            (_, Some((ago, true))) if ago < FAILURE_BACKOFF => Err("the last transfer failed less than 1 min ago"),
+            (_, Some((ago, false))) if ago < TRANSFER_COOLDOWN => Err(RATE_LIMITED),
             _ => Ok(()),
         }
     }
@@ -86,14 +86,14 @@ impl SlowLeader {
         let mut why = "no other voter is known to have a much faster disk";
         for (follower, disk) in current {
             let within = |pause: Duration| disk.transferred_seconds_ago.is_some_and(|ago| ago < pause.as_secs());
-            if within(TRANSFER_PAUSE) {
+            if within(TRANSFER_COOLDOWN) {
                 return Err(RATE_LIMITED);
             }
             let at_most = disk.fast_fsync_micros.map(Duration::from_micros);
             if disk.slow || at_most.is_none_or(|latency| latency * FASTER > self.at_least.latency) {
                 continue;
             }
-            if within(RETURN_PAUSE) {
+            if within(RETURN_COOLDOWN) {
                 why = "the voter with a faster disk was a slow leader itself less than 1 h ago";
             } else if follower.transferee.has_caught_up(applied) {
                 candidates.push(follower.transferee);

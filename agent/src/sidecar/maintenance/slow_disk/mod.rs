@@ -31,9 +31,9 @@ use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
 /// The minimum interval between two readings of etcd's metrics. There is none while the member applies no entries.
-const PAUSE: Duration = Duration::from_secs(10);
+const INTERVAL: Duration = Duration::from_secs(10);
 /// The same until there is a first sample.
-const FIRST_PAUSE: Duration = Duration::from_secs(2);
+const INITIAL_DELAY: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct SlowDiskInput {
@@ -149,13 +149,15 @@ impl SlowDiskWorker {
             match self.sample(applied).await {
                 Ok(true) => {
                     let kept = self.transfer_if_slow().await.err();
-                    self.say(kept.map(|why| format!("the disk is slow, but the member remains the leader: {why:#}")));
+                    self.set_message(
+                        kept.map(|why| format!("the disk is slow, but the member remains the leader: {why:#}")),
+                    );
                 }
                 Ok(false) => {}
                 Err(error) => tracing::debug!("cannot measure the fsync latency: {error:#}"),
             }
             let is_known = self.state.borrow().latency.is_known(Instant::now());
-            sleep(if is_known { PAUSE } else { FIRST_PAUSE }).await;
+            sleep(if is_known { INTERVAL } else { INITIAL_DELAY }).await;
         }
     }
 
@@ -210,7 +212,7 @@ impl SlowDiskWorker {
     }
 
     /// Sets the message, and logs it if it is new.
-    fn say(&self, message: Option<String>) {
+    fn set_message(&self, message: Option<String>) {
         let message = message.unwrap_or_default();
         if !message.is_empty() && self.state.borrow().message != message {
             tracing::info!("{message}");

@@ -83,7 +83,7 @@ impl Scene {
     }
 
     fn read(&mut self, disks: [&str; 3]) {
-        self.now += PAUSE;
+        self.now += INTERVAL;
         self.applied += 50;
         for (pod, disk) in self.pods.iter_mut().zip(disks).filter(|(_, disk)| *disk != "-") {
             let (disk, delay) = disk.split_once('~').unwrap_or((disk, "1"));

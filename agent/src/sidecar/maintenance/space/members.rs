@@ -8,13 +8,13 @@ use muster_api::protocol::names::{AGENT_PORT, METRICS_PORT, REPORT_PORT};
 use muster_api::protocol::status_report::RoomReport;
 use muster_membership::{Identity, MemberId};
 
-use crate::etcd::{DatabaseUsage, Failure, ListedMember, StatusAnswer};
+use crate::etcd::{DatabaseUsage, Failure, ListedMember, MemberStatus};
 use crate::sidecar::context::Context;
 use crate::sidecar::maintenance::followers::report_of;
 use crate::sidecar::pod_metrics::{LastCompaction, MetricsPage};
 
 /// The timeout for each request to a member.
-pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A member of the cluster.
 #[derive(Debug, Clone)]
@@ -26,7 +26,7 @@ pub(super) struct Member {
     pub(super) url: String,
     pub(super) learner: bool,
     /// Its Status, with the quota; `None` if it did not respond.
-    pub(super) status: Option<StatusAnswer>,
+    pub(super) status: Option<MemberStatus>,
     /// `None` until [`inspect`] has run. The error says why the member cannot be defragmented.
     pub(super) details: Option<Result<Details, String>>,
 }
@@ -69,13 +69,13 @@ pub(super) fn quorum(leader: MemberId, members: &[Member]) -> Option<Vec<&Member
 /// The local etcd does not respond.
 pub(super) async fn read(ctx: &Context, options: &[String]) -> Result<(Identity, Vec<Member>), Failure> {
     let url = ctx.local_url();
-    let own = ctx.etcd.status(&url, ANSWER_TIMEOUT).await?.status.identity;
+    let own = ctx.etcd.status(&url, RESPONSE_TIMEOUT).await?.status.identity;
     let ask = async |listed: ListedMember| {
-        let status = ctx.etcd.status(&listed.url, ANSWER_TIMEOUT).await.ok();
+        let status = ctx.etcd.status(&listed.url, RESPONSE_TIMEOUT).await.ok();
         // Another pod may have the address of a member that is down.
         let status = status.filter(|answer| answer.status.identity.member == listed.id);
         Member {
-            status: status.map(|status| StatusAnswer {
+            status: status.map(|status| MemberStatus {
                 usage: status.usage.with_options(options),
                 ..status
             }),
@@ -102,11 +102,11 @@ pub(super) async fn inspect(ctx: &Context, members: &mut [Member]) {
 
 async fn details(ctx: &Context, url: &str, identity: Identity) -> anyhow::Result<Details> {
     let (agent, etcd, report) = tokio::join!(
-        MetricsPage::read(url, AGENT_PORT, ANSWER_TIMEOUT),
-        MetricsPage::read(url, METRICS_PORT, ANSWER_TIMEOUT),
+        MetricsPage::read(url, AGENT_PORT, RESPONSE_TIMEOUT),
+        MetricsPage::read(url, METRICS_PORT, RESPONSE_TIMEOUT),
         report_of(&ctx.config, url, identity)
     );
-    (ctx.etcd.reads(url, ANSWER_TIMEOUT).await).with_context(|| format!("cannot serve reads at {url}"))?;
+    (ctx.etcd.reads(url, RESPONSE_TIMEOUT).await).with_context(|| format!("cannot serve reads at {url}"))?;
     let (agent, etcd) = agent.and_then(|agent| Ok((agent, etcd?))).context("has no metrics")?;
     let free = agent.sum("muster_agent_volume_free_bytes", "");
     Ok(Details {

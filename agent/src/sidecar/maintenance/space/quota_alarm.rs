@@ -16,7 +16,7 @@ use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
 
 /// The interval between checks.
-pub(super) const PAUSE: Duration = Duration::from_secs(2);
+pub(super) const INTERVAL: Duration = Duration::from_secs(2);
 
 /// Tracks how full the local database is, and disarms `NOSPACE` once the members have space.
 #[derive(Debug)]
@@ -73,6 +73,6 @@ async fn disarm(ctx: Arc<Context>, options: Vec<String>, mut full: watch::Receiv
             Ok(_) => {}
             Err(error) => tracing::debug!(%error, "cannot check whether the databases have free space"),
         }
-        sleep(PAUSE).await;
+        sleep(INTERVAL).await;
     }
 }

@@ -21,11 +21,11 @@ use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
 /// The interval between checks of the revision.
-const REST: Duration = Duration::from_secs(30);
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 /// The interval after a failure, and while authentication is about to be enabled.
 const RETRY: Duration = Duration::from_secs(2);
 /// The number of consecutive failures from which they are published, and retried less often.
-const PATIENCE: u32 = 5;
+const FAILURE_THRESHOLD: u32 = 5;
 
 /// Keeps the declared users in force.
 #[derive(Debug)]
@@ -119,11 +119,11 @@ impl UsersReconciler {
                 String::new()
             }
             Ok(false) if self.workload.auth() == AuthWish::On => return RETRY,
-            Ok(false) => return REST,
+            Ok(false) => return CHECK_INTERVAL,
             Err(error) => {
                 tracing::info!("etcd users: {error}");
                 self.failures = self.failures.saturating_add(1);
-                if self.failures < PATIENCE {
+                if self.failures < FAILURE_THRESHOLD {
                     return RETRY;
                 }
                 error.to_string()
@@ -135,7 +135,7 @@ impl UsersReconciler {
         });
         self.report
             .send_if_modified(|known| std::mem::replace(known, next.clone()) != next);
-        REST
+        CHECK_INTERVAL
     }
 
     /// Makes a pass if one is due. Returns `false` if authentication is disabled, because etcd checks no passwords then.

@@ -13,7 +13,7 @@ use muster_api::protocol::declared_users::{DeclaredUser, Grant, GrantedAccess, P
 use self::world::{AGENTS, ROOT_PASSWORD, World};
 use super::*;
 use crate::etcd::Etcd;
-use crate::etcd::authentication::{Login, let_agents_in};
+use crate::etcd::authentication::{Login, create_agent_user};
 
 const LONG: &str = "0123456789abcdefghijklmnopqrstuv";
 
@@ -185,7 +185,7 @@ async fn a_list_that_is_stale_missing_or_not_announced_changes_nothing() {
     let digest = world.declare(&shop_and_api()[..1]);
     for secret in [None, Some(br#"{"version":1,"users":[]}"#.to_vec())] {
         world.objects.lock().unwrap().secret = secret;
-        for _ in 0..PATIENCE {
+        for _ in 0..FAILURE_THRESHOLD {
             agent.check(&digest).await;
         }
         let report = agent.report.borrow().clone().unwrap();
@@ -242,7 +242,7 @@ async fn roots_login_token_lets_the_agents_back_in() {
         panic!("root cannot log in")
     };
     // Two writes with one token, the first of which changes the auth revision.
-    let_agents_in(&world.url, *root, AGENTS).await.unwrap();
+    create_agent_user(&world.url, *root, AGENTS).await.unwrap();
     assert!(world.allows("agent", "put a 1"));
 }
 

@@ -32,9 +32,9 @@ use crate::sidecar::pod_metrics::MetricsPage;
 /// The timeout for a member's metrics. A member that is down must not delay a compaction for long.
 const METRICS_TIMEOUT: Duration = Duration::from_millis(500);
 /// The backoff after a failed compaction, and the interval between surveys while one is held, which can last hours.
-const REST: Duration = Duration::from_secs(2);
+const COOLDOWN: Duration = Duration::from_secs(2);
 /// How long after a compaction its Event is available.
-const NEWS: Duration = Duration::from_secs(10);
+const EVENT_WINDOW: Duration = Duration::from_secs(10);
 
 /// The local member's Status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -120,7 +120,7 @@ impl Compaction {
             .outcome
             .borrow()
             .last
-            .filter(|last| now.since(last.at) < NEWS)?
+            .filter(|last| now.since(last.at) < EVENT_WINDOW)?
             .kept;
         Some(history_shortened(self.ctx.seat, kept, kept < MINIMUM))
     }
@@ -155,7 +155,7 @@ async fn work(ctx: Arc<Context>, mut samples: watch::Receiver<Option<Sample>>, o
             failure,
         });
         if rests {
-            sleep(REST).await;
+            sleep(COOLDOWN).await;
         }
     }
 }

@@ -23,12 +23,12 @@ const HELD_AT: u64 = 55;
 /// By what percentage of the quota a compaction goes below its level.
 const STEP: u64 = 10;
 /// How long slow watchers can delay a compaction.
-const PATIENCE: Duration = Duration::from_secs(30);
+const MAX_WATCHER_DELAY: Duration = Duration::from_secs(30);
 /// Nothing delays a compaction if 95% of the quota would be in use within this time.
 const LAST_MOMENT: Duration = Duration::from_secs(15);
 /// The time between two compactions of a database that stays full. It doubles up to about an hour, unless a tenth of the
 /// keys are deleted.
-const REST_IF_FULL: Duration = Duration::from_secs(60);
+const COOLDOWN_IF_FULL: Duration = Duration::from_secs(60);
 /// The time between two changes of the finding, unless the database is full. Each is written to the status.
 const STEADY: Duration = Duration::from_secs(60);
 /// How long an early compaction is reported: until the default retention would be reached again.
@@ -194,7 +194,7 @@ impl Compactor {
                     .keys
                     .zip(last.keys)
                     .is_some_and(|(now, then)| now * 10 < then * 9);
-                !has_shrunk && self.now.since(last.at) < REST_IF_FULL * (1 << last.before.min(6))
+                !has_shrunk && self.now.since(last.at) < COOLDOWN_IF_FULL * (1 << last.before.min(6))
             }
             // Compacting a full database does not shrink its file: only a defragmentation does.
             None => survey.no_room && !self.usage.full,
@@ -203,7 +203,7 @@ impl Compactor {
             return None;
         }
         let waited = self.now.since(*self.waiting_since.get_or_insert(self.now));
-        let spares_watchers = survey.slow_watchers && waited < PATIENCE;
+        let spares_watchers = survey.slow_watchers && waited < MAX_WATCHER_DELAY;
         let waits = if self.usage.full {
             spares_watchers
         } else {
@@ -284,7 +284,7 @@ impl Compactor {
     fn target(&self, is_loading: bool) -> Option<u64> {
         let revision = if self.usage.full {
             // Watchers have nothing new to catch up with, and the less is left, the sooner the writes resume.
-            let has_rested = |last: Emptied| self.now.since(last.at) >= REST_IF_FULL;
+            let has_rested = |last: Emptied| self.now.since(last.at) >= COOLDOWN_IF_FULL;
             self.emptied.is_none_or(has_rested).then(|| self.history.revision())?
         } else {
             let excess = Some(self.excess(is_loading)).filter(|bytes| *bytes > 0 && self.unsettled == 0)?;

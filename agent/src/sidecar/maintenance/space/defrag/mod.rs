@@ -34,9 +34,9 @@ use muster_membership::Workload;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use self::plan::{Defragmenter, FIRST_PAUSE};
-use self::step::{Activity, DefragStep, PAUSE, Scene};
-use super::members::{self, ANSWER_TIMEOUT, Member};
+use self::plan::{Defragmenter, INITIAL_DELAY};
+use self::step::{Activity, DefragStep, INTERVAL, Scene};
+use super::members::{self, Member, RESPONSE_TIMEOUT};
 use crate::etcd::{DatabaseUsage, Failure};
 use crate::sidecar::context::Context;
 use crate::sidecar::maintenance::followers::Followers;
@@ -44,7 +44,7 @@ use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
 
 // The checks make four requests in sequence.
-const _: () = assert!(4 * ANSWER_TIMEOUT.as_secs() < FIRST_PAUSE.as_secs() / 2);
+const _: () = assert!(4 * RESPONSE_TIMEOUT.as_secs() < INITIAL_DELAY.as_secs() / 2);
 
 /// What the cluster is busy with, and the maintenance window. `None` unless this is the leader's agent and
 /// defragmentation is automatic.
@@ -123,9 +123,9 @@ struct DefragWorker {
 impl DefragWorker {
     async fn work(mut self) {
         while self.input.wait_for(Option::is_some).await.is_ok() {
-            let mut pause = FIRST_PAUSE;
+            let mut pause = INITIAL_DELAY;
             while timeout(pause, self.input.wait_for(Option::is_none)).await.is_err() {
-                pause = self.turn().await.unwrap_or(PAUSE);
+                pause = self.turn().await.unwrap_or(INTERVAL);
             }
             self.step.send_replace(DefragStep::Idle);
         }
@@ -181,7 +181,7 @@ impl DefragWorker {
 
     async fn defragment(&self, member: &Member) -> Result<Option<DatabaseUsage>, Failure> {
         self.ctx.etcd.defragment(&member.url).await?;
-        let status = self.ctx.etcd.status(&member.url, ANSWER_TIMEOUT).await.ok();
+        let status = self.ctx.etcd.status(&member.url, RESPONSE_TIMEOUT).await.ok();
         let usage = status.map(|status| status.usage.with_options(&self.options));
         let (before, after) = (member.usage().size >> 20, usage.map(|usage| usage.size >> 20));
         tracing::info!(before, after, "defragmented {} (database sizes in MiB)", member.name);

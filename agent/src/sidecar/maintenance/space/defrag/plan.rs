@@ -14,11 +14,11 @@ use super::step::{DefragStep, Scene, waits};
 use crate::etcd::DatabaseUsage;
 
 /// The delay after the local member has become the leader.
-pub(crate) const FIRST_PAUSE: Duration = Duration::from_secs(30);
+pub(crate) const INITIAL_DELAY: Duration = Duration::from_secs(30);
 /// How long all clients can wait without failing. The clients of the Kubernetes API server allow 10 s or more.
 const BRIEF: Duration = Duration::from_secs(3);
 /// The backoff after a failure. With a full database it begins at a minute, and doubles.
-const FAILURE_PAUSE: Duration = Duration::from_secs(3_600);
+const FAILURE_BACKOFF: Duration = Duration::from_secs(3_600);
 
 /// The state from one decision to the next.
 #[derive(Debug, Clone, Default)]
@@ -51,8 +51,8 @@ impl Defragmenter {
         if let Some((at, error, before)) = &self.failure {
             // A full database is retried after a minute, and the backoff doubles with each failure.
             let pause = match full {
-                true => FAILURE_PAUSE.min(Duration::from_secs(60 << (*before).min(6))),
-                false => FAILURE_PAUSE,
+                true => FAILURE_BACKOFF.min(Duration::from_secs(60 << (*before).min(6))),
+                false => FAILURE_BACKOFF,
             };
             if scene.now.since(*at) < pause {
                 let minutes = pause.as_secs() / 60;
@@ -63,7 +63,7 @@ impl Defragmenter {
             }
         }
         // The followers were just defragmented with the same data, so their duration predicts the leader's.
-        let brief = (self.last).is_some_and(|(end, took)| scene.now.since(end) < FAILURE_PAUSE && took <= BRIEF);
+        let brief = (self.last).is_some_and(|(end, took)| scene.now.since(end) < FAILURE_BACKOFF && took <= BRIEF);
         // Leases expire while the leader is blocked, and a full database grants no new ones.
         let can_lead =
             |it: &Member| it.id != scene.me && !it.learner && it.follows(scene.me) && it.usage().has_headroom();

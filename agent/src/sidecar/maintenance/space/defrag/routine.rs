@@ -17,8 +17,8 @@ const MOSTLY_FREE: u64 = 45;
 const ENOUGH_IF_SCARCE: u64 = 20;
 /// The minimum time between two defragmentations of a member, normally and when the quota is nearly reached. With many
 /// writes and compactions, a database soon grows back.
-const REST: Duration = Duration::from_secs(24 * 3_600);
-const REST_IF_SCARCE: Duration = Duration::from_secs(3_600);
+const COOLDOWN: Duration = Duration::from_secs(24 * 3_600);
+const COOLDOWN_IF_NEARLY_FULL: Duration = Duration::from_secs(3_600);
 /// The size of the smallest cluster that tolerates one unresponsive voter.
 const FEWEST: usize = 3;
 /// The number of entries by which a member may lag and still count as caught up.
@@ -49,8 +49,8 @@ pub(super) fn choose<'a>(scene: &Scene<'a>, turns: &BTreeMap<MemberId, Time>) ->
 fn is_due(usage: DatabaseUsage, rested: Option<Duration>) -> bool {
     let free = |percent| usage.size.saturating_sub(usage.used) > usage.size / 100 * percent;
     let after = |rest| rested.is_none_or(|rested| rested >= rest);
-    let needs_it = usage.is_nearly_full(false) && free(ENOUGH_IF_SCARCE) && after(REST_IF_SCARCE);
-    needs_it || (usage.size >= LARGE && free(MOSTLY_FREE) && after(REST))
+    let needs_it = usage.is_nearly_full(false) && free(ENOUGH_IF_SCARCE) && after(COOLDOWN_IF_NEARLY_FULL);
+    needs_it || (usage.size >= LARGE && free(MOSTLY_FREE) && after(COOLDOWN))
 }
 
 /// The change in progress that postpones defragmentation, if any.

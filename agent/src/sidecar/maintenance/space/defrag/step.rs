@@ -8,7 +8,7 @@ use super::super::members::{Details, Member};
 use super::super::room::message::gibibytes;
 
 /// The interval between checks.
-pub(super) const PAUSE: Duration = Duration::from_secs(15);
+pub(super) const INTERVAL: Duration = Duration::from_secs(15);
 /// The number of revisions that a defragmentation copies in one transaction. bbolt holds them in memory twice.
 const BATCH: u64 = 10_000;
 
@@ -75,7 +75,7 @@ impl DefragStep {
             Self::Idle | Self::Wait(_) if full => Duration::from_secs(5),
             // The member has to catch up.
             Self::Defragment(..) | Self::TransferLeadership => Duration::from_secs(10),
-            _ => PAUSE,
+            _ => INTERVAL,
         }
     }
 }

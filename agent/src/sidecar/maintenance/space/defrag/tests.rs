@@ -5,14 +5,14 @@ use muster_membership::{ClusterId, EtcdStatus, Identity, MemberId, Time};
 
 use super::super::members::Details;
 use super::*;
-use crate::etcd::{EtcdVersion, StatusAnswer};
+use crate::etcd::{EtcdVersion, MemberStatus};
 use crate::sidecar::pod_metrics::LastCompaction;
 
 const MIB: u64 = 1 << 20;
 
 /// A member with this file size and this much data in use, in MiB. Member 1 leads, and the quota is 2 GiB.
 fn member(id: u64, size: u64, used: u64) -> Member {
-    let status = StatusAnswer {
+    let status = MemberStatus {
         status: EtcdStatus {
             identity: Identity {
                 member: MemberId(id),
@@ -163,7 +163,7 @@ fn why(change: impl FnOnce(&mut [Member; 3], &mut Activity)) -> String {
 
 #[test]
 fn an_unhealthy_member_postpones_defragmentation() {
-    type Change = fn(&mut StatusAnswer);
+    type Change = fn(&mut MemberStatus);
     let cases: [(Change, &str); 5] = [
         (|it| it.status.learner = true, "db-3 is still a learner"),
         (|it| it.status.leader = None, "db-3 does not follow"),

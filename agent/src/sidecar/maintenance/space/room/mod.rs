@@ -17,7 +17,7 @@ use crate::sidecar::member::MemberView;
 use crate::volume::{archive, wal};
 
 /// The shortest interval between two measurements.
-const PAUSE: Duration = Duration::from_millis(900);
+const INTERVAL: Duration = Duration::from_millis(900);
 
 /// The local member's capacity for its Raft log.
 #[derive(Debug)]
@@ -43,7 +43,7 @@ impl Room {
         let usage = view.usage.with_options(&self.options);
         if !usage.full && usage.size < usage.share(25).min(WAL_FILE) {
             self.last = None;
-        } else if self.last.as_ref().is_none_or(|(at, _)| view.now.since(*at) >= PAUSE) {
+        } else if self.last.as_ref().is_none_or(|(at, _)| view.now.since(*at) >= INTERVAL) {
             match self.measure(view, usage) {
                 Ok(report) => self.last = Some((view.now, report)),
                 Err(error) => tracing::debug!(%error, "cannot measure the WAL"),

@@ -4,7 +4,7 @@ use muster_api::protocol::status_report::RoomReport;
 use muster_membership::{ClusterId, EtcdStatus, Identity, MemberId, Time};
 
 use super::super::compaction::plan::{Compactor, Finding, Survey};
-use super::super::defrag::plan::FIRST_PAUSE;
+use super::super::defrag::plan::INITIAL_DELAY;
 use super::super::defrag::step::{Activity, DefragStep, Scene};
 use super::super::members::{Details, Member};
 use super::super::message::State;
@@ -12,7 +12,7 @@ use super::super::quota_alarm::{self, may_disarm};
 use super::super::room::budget::Measured;
 use super::super::room::message::report;
 use super::world::{Agent, MB, World};
-use crate::etcd::{EtcdVersion, StatusAnswer};
+use crate::etcd::{EtcdVersion, MemberStatus};
 use crate::sidecar::pod_metrics::LastCompaction;
 
 /// The bytes that a defragmentation copies in a second.
@@ -25,10 +25,10 @@ impl World {
         self.compaction(&mut agent, seat);
         if !leads {
             (agent.next_turn, agent.step) = (None, DefragStep::Idle);
-        } else if *agent.next_turn.get_or_insert(second + FIRST_PAUSE.as_secs()) <= second {
+        } else if *agent.next_turn.get_or_insert(second + INITIAL_DELAY.as_secs()) <= second {
             self.defragmentation(&mut agent);
         }
-        let checks = self.etcd.alarm && second.is_multiple_of(quota_alarm::PAUSE.as_secs());
+        let checks = self.etcd.alarm && second.is_multiple_of(quota_alarm::INTERVAL.as_secs());
         if leads && checks && self.activity.comes_first.is_none() && may_disarm(MemberId(seat as u64), &self.members())
         {
             self.etcd.alarm = false;
@@ -121,7 +121,7 @@ impl World {
 
     fn member(&self, seat: usize) -> Member {
         let (id, responds) = (MemberId(seat as u64), self.responds(seat));
-        let status = StatusAnswer {
+        let status = MemberStatus {
             status: EtcdStatus {
                 identity: Identity {
                     member: id,

@@ -42,16 +42,16 @@ async fn the_agents_of_a_restored_cluster_take_its_users_over_with_a_token_of_th
     let token = |own| root_token(&world.certificates, own, Timestamp::now()).unwrap();
     let refusal = etcd.take_over(url, token(None), AGENTS, "new").await.unwrap_err();
     assert!(refusal.to_string().contains("invalid auth token"), "{refusal}");
-    assert_eq!(etcd.lets_agents_in(url, AGENTS).await, Ok(false));
+    assert_eq!(etcd.has_root_role(url, AGENTS).await, Ok(false));
     for _ in 0..2 {
         let taken = etcd.take_over(url, token(world.own_token_key), AGENTS, "new");
         assert_eq!(taken.await, Ok(()));
     }
-    assert_eq!(etcd.lets_agents_in(url, AGENTS).await, Ok(true));
+    assert_eq!(etcd.has_root_role(url, AGENTS).await, Ok(true));
     assert!(matches!(etcd.log_in(url, "new").await, Ok(Login::Done(_))));
     assert!(matches!(
         etcd.log_in(url, ROOT_PASSWORD).await,
-        Ok(Login::OtherPassword)
+        Ok(Login::WrongPassword)
     ));
 }
 
