@@ -81,7 +81,8 @@ impl Volume {
                 _ => {}
             }
             // Not every file system supports hard links.
-            let kept = std::fs::hard_link(&database, file).or_else(|_| std::fs::copy(&database, file).map(drop));
+            let copy = |_| std::fs::copy(&database, file).and_then(|_| std::fs::File::open(file)?.sync_all());
+            let kept = std::fs::hard_link(&database, file).or_else(copy);
             kept.map_err(VolumeError::io("keep the database as", file))?;
             sync_dir(&self.root)?;
         }
