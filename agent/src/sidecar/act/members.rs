@@ -18,10 +18,6 @@ use crate::sidecar::member::opened;
 use crate::socket::server::LauncherPhase;
 use crate::volume::JoinRecord;
 
-/// How long etcd gets to finish in-flight requests before its member is removed. Longer requests fail, as they do in a
-/// restart.
-const REQUEST_GRACE: Duration = Duration::from_millis(300);
-
 /// The longest that etcd takes to exit once it is signalled. The launcher kills a leaving etcd after 1 s.
 const EXIT_TIMEOUT: Duration = Duration::from_millis(1_200);
 
@@ -125,8 +121,7 @@ impl Executor {
         record_outcome(member, removed)
     }
 
-    /// Stops the local etcd, and waits until it has responded to the requests in flight. Watches keep it running
-    /// longer; their clients reconnect to other members once it has exited.
+    /// Stops the local etcd, and waits for its exit, which shows that it has finished its requests. The removal would fail them.
     pub(super) async fn stop_etcd(&mut self, member: &mut LocalMember) -> anyhow::Result<()> {
         // Stop etcd only if there is a leader to request the removal from.
         let (_, url) = self.change_endpoint(member)?;
@@ -136,7 +131,7 @@ impl Executor {
         );
         self.ctx.launcher.send_end()?;
         self.is_stopping_etcd = true;
-        self.exits_within(REQUEST_GRACE).await;
+        self.exits_within(EXIT_TIMEOUT).await;
         Ok(())
     }
 
