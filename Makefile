@@ -93,6 +93,10 @@ test: ## run what CI runs, and print each stage's time (STAGES=; Linux; some sta
 deploy: ## build, push and install the operator into the current kubectl context (REGISTRY= PULL_SECRET=)
 	@hack/deploy.sh install
 
+.PHONY: push
+push: ## build and push the images for the current kubectl context, and write their values for the etcd chart to out/images.yaml (REGISTRY=)
+	@hack/deploy.sh push
+
 .PHONY: undeploy
 undeploy: ## remove the operator from the current kubectl context; etcd clusters keep running
 	@hack/deploy.sh remove

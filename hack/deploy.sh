@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Installs or upgrades this work tree's operator in the current kubectl context, or removes it.
+# Installs or upgrades this work tree's operator in the current kubectl context, or removes it. `push` only pushes the images.
 #
-#   hack/deploy.sh install|remove
+#   hack/deploy.sh install|push|remove
 #
 # CONTEXT      another context than the current one
 # REGISTRY     where the images are pushed, and the nodes pull them from
@@ -55,6 +55,18 @@ install_operator() {
 	}
 }
 
+push_for_chart() {
+	local tag
+	need_registry
+	need_kubectl
+	CONTEXT=${CONTEXT:-$(kubectl config current-context)} || die "select a cluster with 'kubectl config use-context NAME'"
+	tag=$(work_tree_tag)
+	find_platforms
+	push_images "$tag" "${PLATFORMS[@]}"
+	printf 'agent:\n  image: {registry: "%s", tag: "%s"}\n' "$REGISTRY" "$tag" >out/images.yaml
+	say "out/images.yaml has the etcd chart's values for these images"
+}
+
 remove_operator() {
 	local manifests
 	need_cluster
@@ -65,6 +77,7 @@ remove_operator() {
 
 case ${1:-} in
 install) install_operator ;;
+push) push_for_chart ;;
 remove) remove_operator ;;
-*) die "usage: deploy.sh install|remove" ;;
+*) die "usage: deploy.sh install|push|remove" ;;
 esac
