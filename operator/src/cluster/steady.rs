@@ -18,8 +18,11 @@ use crate::cluster::cache::CachedCluster;
 use crate::cluster::desired::users::UserState;
 use crate::cluster::desired::{DesiredCluster, ExistingData, PodDefaults, Prerequisites, certificates};
 use crate::cluster::observe::{ObservedCluster, format_v1};
+use crate::cluster::plan::cleanup::CleanupPlan;
+use crate::cluster::plan::pvc_expansion::ExpansionPlan;
 use crate::cluster::plan::requeue::while_unready;
 use crate::cluster::plan::retain::RetainPlan;
+use crate::cluster::plan::size::SizePlan;
 use crate::cluster::plan::{Plan, plan, rollback};
 use crate::cluster::status::health::HealthInput;
 use crate::cluster::status::{Outcome, is_current, render, render_unreadable};
@@ -102,11 +105,21 @@ pub(crate) fn is_steady(
 }
 
 /// Whether the plan has no writes other than those in `Prepared`.
+///
+/// The patterns name every field, so a new write in the plan does not compile until it is judged here. A field with `_` is either
+/// part of `Prepared` or of the status, which are compared as a whole.
+#[rustfmt::skip]
 fn changes_nothing(plan: &Plan) -> bool {
-    let cleanup = &plan.cleanup;
-    let removes = !cleanup.pvcs.is_empty() || !cleanup.seats.is_empty();
-    let marks = !plan.pvcs.is_empty() || !plan.pods.is_empty();
-    plan.size.adopt.is_none() && plan.rollout.evict.is_none() && plan.healing.is_idle() && !marks && !removes
+    let Plan {
+        size: SizePlan { adopt, step: _, size: _, replicas: _, shrink: _, why: _ },
+        expansion: ExpansionPlan { ask, is_open: _, small: _ },
+        cleanup: CleanupPlan { pvcs: leftovers, seats, question: _ },
+        rollout, healing, pods, pvcs,
+        size_permit: _, size_hold: _, record: _, origin: _, template: _, revert: _,
+    } = plan;
+    let removes = !leftovers.is_empty() || !seats.is_empty();
+    let marks = !pvcs.is_empty() || !pods.is_empty();
+    adopt.is_none() && ask.is_none() && rollout.is_idle() && healing.is_idle() && !marks && !removes
 }
 
 /// Whether the PVC of every ready pod is cached. The watch misses a PVC that lacks the cluster label.

@@ -70,7 +70,14 @@ pub(crate) enum HealingStep {
 impl HealingPlan {
     /// Whether nothing has to be written, except perhaps the status.
     pub(crate) fn is_idle(&self) -> bool {
-        self.step.is_none() && self.down_since.is_none()
+        // Names every field, so that `steady` cannot miss a new write.
+        let Self {
+            step,
+            down_since,
+            report: _,
+            due: _,
+        } = self;
+        step.is_none() && down_since.is_none()
     }
 
     /// Holds a new order back if `brake` gives a cause. It is called only if there is such an order, with the time of the loss.

@@ -93,6 +93,17 @@ pub(crate) enum RolloutHold {
 }
 
 impl RolloutPlan {
+    /// Whether there is nothing to write. It names every field, so that `steady` cannot miss a new write.
+    pub(crate) fn is_idle(&self) -> bool {
+        let Self {
+            evict,
+            generation: _,
+            outdated: _,
+            hold: _,
+        } = self;
+        evict.is_none()
+    }
+
     /// The number of outdated pods; 0 if `applied`, the StatefulSet after the write, is of another generation.
     pub(crate) fn outdated(&self, applied: &StatefulSet) -> usize {
         if self.is_older_than(applied) { 0 } else { self.outdated }
