@@ -9,6 +9,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::api::DynamicObject;
 use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Resource, ResourceExt};
+use muster_api::crd::chart::is_of_chart;
 use muster_api::crd::cluster::is_etcd_cluster;
 use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::defragmentation::Defragmentation;
@@ -258,7 +259,7 @@ impl WorkloadReader {
 
     fn note(&self, set: &SeatSet) {
         let name = cluster_of(set).map(|o| o.name.clone());
-        self.is_of_chart.send_replace(workload::is_of_chart(set));
+        self.is_of_chart.send_replace(is_of_chart(set));
         crate::wording::set_chart(self.is_of_chart());
         self.cluster
             .send_if_modified(|known| std::mem::replace(known, name.clone()) != name);

@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use clap::Args;
 use futures::future::join_all;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::protocol::workload::is_of_chart;
+use muster_api::crd::chart::is_of_chart;
 
 use crate::kubernetes::ApiAccess;
 use crate::look::look;

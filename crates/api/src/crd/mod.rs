@@ -6,6 +6,7 @@
 pub mod auth;
 pub mod backup;
 pub mod bad_quantities;
+pub mod chart;
 pub mod cluster;
 pub mod compaction;
 pub mod conditions;

@@ -8,7 +8,6 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
 use kube::{Resource, ResourceExt};
 
-use crate::crd::cluster::is_etcd_cluster;
 use crate::protocol::transport::PeerListener;
 use crate::values::version::MinorVersion;
 
@@ -220,11 +219,6 @@ impl AuthWish {
 pub trait Replicated: Resource {
     /// The replicas in the spec, if it names them.
     fn replicas(&self) -> Option<i32>;
-}
-
-/// Whether the etcd chart runs this StatefulSet. The operator owns one that was handed over.
-pub fn is_of_chart(set: &impl Replicated) -> bool {
-    set.annotations().contains_key(CHART_TEMPLATE) && !set.owner_references().iter().any(is_etcd_cluster)
 }
 
 impl Replicated for StatefulSet {
