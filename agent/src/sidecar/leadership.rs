@@ -6,20 +6,20 @@ use anyhow::{Context as _, Error, Result};
 use muster_api::crd::leader_change::LeaderChange;
 use muster_membership::Identity;
 use muster_membership::leader_change::{self, RaftMessage, RaftStatus, Responder};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::context::Context;
 use crate::etcd::{Failure, PeerPort};
 
 /// The timeout of each stage. After the step-down, etcd's own election is due by then.
-const STAGE_TIMEOUT: Duration = Duration::from_secs(1);
+const STAGE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The interval at which a member's `Status` is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(3);
 /// The minimum wait for the old leader's last entries to reach its successor, because no API shows the length of a Raft
 /// log. A successor that won without them would let those writes time out.
 const DELIVERY_TIME: Duration = Duration::from_millis(20);
 /// The maximum wait for those entries.
-const LONGEST_DELIVERY: Duration = Duration::from_millis(400);
+const LONGEST_DELIVERY: Duration = Duration::from_millis(700);
 
 /// A planned transfer. The URLs are client URLs.
 #[derive(Debug, Clone, Copy)]
@@ -34,8 +34,9 @@ pub(super) struct Transfer<'a> {
 struct SteppedDown {
     message: RaftMessage,
     successor: PeerPort,
-    /// How long the leader took to react, which is mostly the fsync in progress.
-    delay: Duration,
+    sent: Instant,
+    /// The old leader's final committed index.
+    committed: u64,
 }
 
 impl Transfer<'_> {
@@ -61,9 +62,9 @@ impl Transfer<'_> {
     async fn step_down(self) -> Result<SteppedDown> {
         let (message, leader, successor) = stage("reading both members", self.prepare()).await?;
         stage("asking the leader to step down", async {
-            leader.send(&message).await?;
             let sent = Instant::now();
-            await_status(self.ctx, self.leader_url, |it| it.status.leader != Some(message.to)).await?;
+            leader.send(&message).await?;
+            let last = await_status(self.ctx, self.leader_url, |it| it.status.leader != Some(message.to)).await?;
             tracing::info!(
                 term = message.term,
                 "the leader has stepped down, and queues new writes"
@@ -71,7 +72,8 @@ impl Transfer<'_> {
             Ok(SteppedDown {
                 message,
                 successor,
-                delay: sent.elapsed(),
+                sent,
+                committed: last.committed,
             })
         })
         .await
@@ -93,11 +95,11 @@ impl Transfer<'_> {
 
     async fn campaign(self, state: SteppedDown) -> Result<()> {
         stage("asking the successor to campaign", async {
-            // As a follower, the old leader sends its last entries only after another fsync.
-            let delivery = sleep((DELIVERY_TIME + 2 * state.delay).min(LONGEST_DELIVERY));
-            let caught_up = await_status(self.ctx, self.successor_url, has_applied_all);
-            let (status, ()) = tokio::join!(caught_up, delivery);
-            let message = leader_change::campaign(&state.message, &status?).map_err(Error::msg)?;
+            let has_caught_up = |it: &RaftStatus| it.committed >= state.committed && has_applied_all(it);
+            let status = await_status(self.ctx, self.successor_url, has_caught_up).await?;
+            // The uncommitted entries are one fsync behind, on a path whose speed the time so far has measured.
+            sleep_until(state.sent + (DELIVERY_TIME + 3 * state.sent.elapsed()).min(LONGEST_DELIVERY)).await;
+            let message = leader_change::campaign(&state.message, &status).map_err(Error::msg)?;
             state.successor.send(&message).await
         })
         .await?;
