@@ -110,6 +110,8 @@ func TestEtcdChartValuesReachTheObjects(t *testing.T) {
 		{"logFormat=json", etcdSet, pod + "containers.env", `{"name":"MUSTER_LOG_FORMAT","value":"json"}`},
 		{"logFormat=json", "Job ns/shop-etcd-check", pod + "containers.args", `"--log-format=json"`},
 		{"logFormat=json handOver=true", "EtcdCluster ns/shop-etcd", "spec.logFormat", `"JSON"`},
+		{"leaderChange=Assisted", etcdSet, "metadata.annotations", `"etcd.etcd.io/leader-change":"Assisted"`},
+		{"leaderChange=Assisted handOver=true", "EtcdCluster ns/shop-etcd", "spec.leaderChange", `"Assisted"`},
 		{"podSecurityContext.enabled=false", etcdSet, pod + "securityContext.runAsUser", "null"},
 		{"volumePermissions.enabled=true", etcdSet, pod + "initContainers.command", `"65532:65532"`},
 		{"image.repository=vendor/etcd image.tag=3.5.25-r1", etcdSet, pod + "containers.image", `"vendor/etcd:3.5.25-r1"`},
