@@ -82,6 +82,44 @@ fn the_input_of_the_pod_fingerprint_keeps_its_released_form() {
     );
 }
 
+/// A StatefulSet stores these digests. If a renamed or reordered field changes one, an upgrade of the operator replaces every pod, or
+/// checks every certificate. Undo that change: do not update the values.
+#[test]
+fn the_digests_of_a_spec_with_every_field_never_change() {
+    let (map, named) = (json!({ "a": "b" }), |name| json!([{ "name": name, "image": "i" }]));
+    let pod = json!({
+        "nodeSelector": map, "tolerations": [{ "operator": "Exists" }], "affinity": {}, "priorityClassName": "p",
+        "topologySpreadConstraints": [{ "maxSkew": 1, "topologyKey": "k", "whenUnsatisfiable": "ScheduleAnyway" }],
+        "runtimeClassName": "r", "schedulerName": "s", "securityContext": {}, "dnsPolicy": "ClusterFirst", "dnsConfig": {},
+        "hostAliases": [{ "ip": "10.0.0.1" }], "terminationGracePeriodSeconds": 200, "volumes": [{ "name": "v", "emptyDir": {} }],
+        "containers": named("c"), "initContainers": named("i"),
+    });
+    let digests = [
+        json!({ "mode": "Auto", "dnsNames": ["a.example.org"], "ipAddresses": ["10.0.0.2"], "holdRotation": "BeforeSigning" }),
+        json!({ "mode": "CertManager", "issuerRef": { "name": "i" }, "trust": "Root" }),
+        json!({ "mode": "Secrets", "secretNames": { "server": "s", "peer": "p", "agent": "a" } }),
+    ]
+    .map(|tls| {
+        let spec = json!({
+            "size": 3, "image": "etcd:v3.6.16", "imagePullSecrets": [{ "name": "pull" }], "etcdOptions": ["--log-level=warn"],
+            "resources": {}, "agent": { "resources": {}, "logLevel": "Debug" }, "clusterDomain": "example.org", "tls": tls,
+            "storage": { "ephemeral": { "sizeLimit": "8Gi" } }, "network": { "httpPort": 2378 }, "logFormat": "JSON",
+            "auth": { "enabled": true, "rootPasswordFrom": { "name": "n", "key": "k" } },
+            "podTemplate": { "metadata": { "labels": map, "annotations": map }, "spread": "Nodes", "spec": pod },
+        });
+        let cluster = desired("db", &serde_json::from_value(spec).unwrap()).unwrap();
+        format!("{} {}", cluster.pod_fingerprint(), digest(&cluster.spec.tls))
+    });
+    assert_eq!(
+        digests,
+        [
+            "83b244892515a78c f205c05f0fbce22f",
+            "83b244892515a78c 01dc6810cec8f208",
+            "83b244892515a78c d2fa61db7a9f3b7c"
+        ]
+    );
+}
+
 #[test]
 fn the_operators_repository_changes_the_image_of_new_pods_and_no_fingerprint() {
     let with = |spec: serde_json::Value, etcd_repository| {
