@@ -91,7 +91,7 @@ pub(crate) async fn connect(
     let stream = TcpStream::connect(host).await?;
     // Otherwise Nagle's algorithm holds the request for 40 ms, until the delayed ACK of the handshake.
     stream.set_nodelay(true)?;
-    Ok(certificates.connect(stream).await?)
+    certificates.connect(stream).await
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ const STAGE_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(3);
 /// The minimum wait for the old leader's last entries to reach its successor, because no API shows the length of a Raft
 /// log. A successor that won without them would let those writes time out.
-const DELIVERY_TIME: Duration = Duration::from_millis(20);
+const DELIVERY_TIME: Duration = Duration::from_millis(15);
 /// The maximum wait for those entries.
 const LONGEST_DELIVERY: Duration = Duration::from_millis(700);
 
@@ -35,8 +35,6 @@ struct SteppedDown {
     message: RaftMessage,
     successor: PeerPort,
     sent: Instant,
-    /// The old leader's final committed index.
-    committed: u64,
 }
 
 impl Transfer<'_> {
@@ -61,29 +59,20 @@ impl Transfer<'_> {
 
     async fn step_down(self) -> Result<SteppedDown> {
         let (message, leader, successor) = stage("reading both members", self.prepare()).await?;
-        stage("asking the leader to step down", async {
-            let sent = Instant::now();
-            leader.send(&message).await?;
-            let last = await_status(self.ctx, self.leader_url, |it| it.status.leader != Some(message.to)).await?;
-            tracing::info!(
-                term = message.term,
-                "the leader has stepped down, and queues new writes"
-            );
-            Ok(SteppedDown {
-                message,
-                successor,
-                sent,
-                committed: last.committed,
-            })
+        let sent = Instant::now();
+        stage("asking the leader to step down", leader.send(&message)).await?;
+        Ok(SteppedDown {
+            message,
+            successor,
+            sent,
         })
-        .await
     }
 
     /// Decides the first step, and connects to both peer ports, so that a closed one is found while there still is a leader.
     async fn prepare(self) -> Result<(RaftMessage, PeerPort, PeerPort)> {
         let (ctx, certificates) = (self.ctx, &self.ctx.config.certificates);
         let committed = await_status(ctx, self.leader_url, |_| true).await?.committed;
-        let read = |url| read_member(ctx, url, |it| it.status.applied >= committed);
+        let read = |url| read_member(ctx, url, |it| has_applied(it, committed));
         let (leader, successor) = tokio::try_join!(read(self.leader_url), read(self.successor_url))?;
         let message = leader_change::step_down(&leader, &successor, self.successor, committed).map_err(Error::msg)?;
         let ports = tokio::try_join!(
@@ -95,11 +84,17 @@ impl Transfer<'_> {
 
     async fn campaign(self, state: SteppedDown) -> Result<()> {
         stage("asking the successor to campaign", async {
-            let has_caught_up = |it: &RaftStatus| it.committed >= state.committed && has_applied_all(it);
-            let status = await_status(self.ctx, self.successor_url, has_caught_up).await?;
+            let last = await_status(self.ctx, self.leader_url, |it| {
+                it.status.leader != Some(state.message.to)
+            })
+            .await?;
+            tracing::info!("the leader has stepped down, and queues new writes");
+            let has_caught_up = |it: &RaftStatus| has_applied(it, last.committed);
+            await_status(self.ctx, self.successor_url, has_caught_up).await?;
             // The uncommitted entries are one fsync behind, on a path whose speed the time so far has measured.
             sleep_until(state.sent + (DELIVERY_TIME + 3 * state.sent.elapsed()).min(LONGEST_DELIVERY)).await;
-            let message = leader_change::campaign(&state.message, &status).map_err(Error::msg)?;
+            let successor = read_member(self.ctx, self.successor_url, has_caught_up).await?;
+            let message = leader_change::campaign(&state.message, &successor).map_err(Error::msg)?;
             state.successor.send(&message).await
         })
         .await?;
@@ -120,8 +115,9 @@ pub(super) async fn stage<T>(name: &'static str, work: impl Future<Output = Resu
     timeout(STAGE_TIMEOUT, work).await.context(name)?.context(name)
 }
 
-pub(super) fn has_applied_all(raft: &RaftStatus) -> bool {
-    raft.status.applied >= raft.committed
+/// Whether a member has applied all that it knows to be committed, and at least the index `committed`.
+pub(super) fn has_applied(raft: &RaftStatus, committed: u64) -> bool {
+    raft.status.applied >= raft.committed.max(committed)
 }
 
 /// Waits until a member's `Status` is `ready`, and then reads its member list.

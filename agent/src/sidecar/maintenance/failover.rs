@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 use super::task::Task;
 use crate::etcd::PeerPort;
 use crate::sidecar::context::Context;
-use crate::sidecar::leadership::{has_applied_all, read_member, stage};
+use crate::sidecar::leadership::{has_applied, read_member, stage};
 use crate::sidecar::member::MemberView;
 use crate::socket::server::{LauncherPhase, LauncherState};
 
@@ -66,7 +66,7 @@ async fn run(ctx: Arc<Context>, mut input: watch::Receiver<Option<Identity>>) {
             // An exit also clears the input.
             biased;
             _ = launcher.wait_for(|state| !is_running(state)) => {}
-            _ = input.changed() => continue,
+            Ok(()) = input.changed() => continue,
             () = track_followers(&ctx, leader, &mut followers) => {}
         }
         if !followers.is_empty()
@@ -100,7 +100,7 @@ async fn elect(ctx: &Context, leader: Identity, urls: &[String]) -> Result<()> {
     }
     let reads = urls
         .iter()
-        .map(|url| timeout(FOLLOWER_TIMEOUT, read_member(ctx, url, has_applied_all)));
+        .map(|url| timeout(FOLLOWER_TIMEOUT, read_member(ctx, url, |it| has_applied(it, 0))));
     let responses = urls.iter().zip(join_all(reads).await);
     let (urls, followers): (Vec<_>, Vec<_>) = responses.filter_map(|(url, it)| Some((url, it.ok()?.ok()?))).unzip();
     let message = leader_change::after_exit(leader, &followers).map_err(Error::msg)?;

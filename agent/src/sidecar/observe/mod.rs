@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_membership::timing::{FRESHNESS, READ_TIMEOUT};
-use muster_membership::{MemberId, MemberList, Need, Observed, Reading, Time, Unread, Workload};
+use muster_membership::{MemberId, MemberList, Need, Observed, Reading, Seat, Time, Unread, Workload};
 use tokio::sync::watch;
 
 use self::failed_starts::reset_failed_starts;
@@ -199,7 +199,11 @@ impl Observer {
                 let peers = slices.peers.values().map(|address| self.ctx.client_url(address));
                 let known = peers.chain([self.ctx.local_url()]).chain(self.ctx.etcd.elsewhere());
                 let known: BTreeSet<_> = known.collect();
-                self.ctx.requests.retain(|url| known.contains(url));
+                // The maintenance tasks reach the same pods by name, and could not log in again without a leader.
+                let seat = |url: &str| self.ctx.names.seat_of_peer_url(url).map(Seat);
+                self.ctx
+                    .requests
+                    .retain(|url| known.contains(url) || seat(url).is_some_and(|it| slices.peers.contains_key(&it)));
                 member.addresses = Some((at, slices.peers));
             }
             Err(cause) => {

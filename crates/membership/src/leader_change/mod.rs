@@ -98,21 +98,26 @@ pub fn step_down(
     })
 }
 
-/// Decides the second step, from the successor's `Status` after the first.
+/// Decides the second step, from a read of the successor after the first.
 ///
 /// # Errors
 /// Anything is unexpected. etcd then holds its own election.
-pub fn campaign(step_down: &RaftMessage, successor: &RaftStatus) -> Result<RaftMessage, Refusal> {
+pub fn campaign(step_down: &RaftMessage, successor: &Responder) -> Result<RaftMessage, Refusal> {
     let identity = |member| Identity {
         member,
         cluster: step_down.cluster,
     };
     require(
-        successor.status.identity == identity(step_down.from),
+        successor.raft.status.identity == identity(step_down.from),
         "another member responded at the successor's address",
     )?;
-    check_follower(successor, identity(step_down.to), step_down.term.saturating_sub(1))?;
-    Ok(campaign_of(successor, step_down.to))
+    check_agreement(&[successor], identity(step_down.to), 0)?;
+    check_follower(
+        &successor.raft,
+        identity(step_down.to),
+        step_down.term.saturating_sub(1),
+    )?;
+    Ok(campaign_of(&successor.raft, step_down.to))
 }
 
 /// Chooses the follower that campaigns once the process of `leader` is known to have exited. Silence is no such knowledge.
@@ -129,10 +134,6 @@ pub fn after_exit(leader: Identity, followers: &[Responder]) -> Result<RaftMessa
     let best = best.ok_or("no follower responds")?;
     // Without a leader, the others never learn of the best one's last commits. Their member lists show if that matters.
     check_agreement(&Vec::from_iter(followers), leader, 0)?;
-    require(
-        followers.iter().all(|it| it.raft.status.applied >= it.raft.committed),
-        UNAPPLIED,
-    )?;
     let responds = |id: MemberId| followers.iter().any(|it| member(it) == id);
     require(!responds(leader.member), "the leader still responds")?;
     let live = best.list.voters().filter(|(id, _)| responds(**id)).count();
@@ -155,11 +156,15 @@ fn campaign_of(candidate: &RaftStatus, leader: MemberId) -> RaftMessage {
     }
 }
 
-/// Checks that all are voters with the same leader, term and members, and have applied the log up to `committed`.
+/// Checks that all are voters with the same leader, term and members, and have applied their own commits and `committed`.
+/// No API shows an uncommitted membership change, but raft does not act on one either.
 fn check_agreement(members: &[&Responder], leader: Identity, committed: u64) -> Result<(), Refusal> {
     members.iter().try_for_each(|Responder { raft, list }| {
         check_follower(raft, leader, members[0].raft.term)?;
-        require(raft.status.applied >= committed && *list == members[0].list, UNAPPLIED)?;
+        require(
+            raft.status.applied >= committed.max(raft.committed) && *list == members[0].list,
+            UNAPPLIED,
+        )?;
         let votes = |member| list.cluster == leader.cluster && list.voters().any(|(id, _)| *id == member);
         require(votes(raft.status.identity.member) && votes(leader.member), NO_VOTER)?;
         require(

@@ -45,7 +45,8 @@ fn brief(message: RaftMessage) -> (MessageKind, u64, u64, u64) {
     (message.kind, message.from.0, message.to.0, message.term)
 }
 
-const UNEXPECTED: [fn(&mut RaftStatus); 9] = [
+const UNEXPECTED: [fn(&mut RaftStatus); 10] = [
+    |it| it.committed = 101,
     |it| it.version = Some((3, 8)),
     |it| it.version = None,
     |it| it.term = 8,
@@ -61,7 +62,7 @@ const UNEXPECTED: [fn(&mut RaftStatus); 9] = [
 fn the_leader_hears_of_the_next_term_and_the_successor_campaigns_from_its_own() {
     let first = step_down(&responder(1), &responder(2), identity(2), 100).unwrap();
     assert_eq!(brief(first), (MessageKind::StepDown, 2, 1, 8));
-    let second = campaign(&first, &responder(2).raft).unwrap();
+    let second = campaign(&first, &responder(2)).unwrap();
     assert_eq!(brief(second), (MessageKind::Campaign, 1, 2, 7));
 }
 
@@ -74,7 +75,7 @@ fn an_unexpected_status_stops_every_step() {
         change(&mut successor.raft);
         step_down(&leader, &responder(2), identity(2), 100).unwrap_err();
         step_down(&responder(1), &successor, identity(2), 100).unwrap_err();
-        campaign(&first, &successor.raft).unwrap_err();
+        campaign(&first, &successor).unwrap_err();
         after_exit(identity(1), &[successor, responder(3)]).unwrap_err();
     }
 }
