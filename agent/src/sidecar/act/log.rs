@@ -37,10 +37,11 @@ impl ActionLog {
         });
         let (name, verb, object) = describe(action);
         let object = object.replace("MEMBER", &who).replace("POD", &observed.me.name);
-        let is_bookkeeping = matches!(
-            action,
-            Action::NoteWal | Action::Tombstone | Action::PruneArchives | Action::PublishMembers
-        );
+        let is_bookkeeping = match action {
+            Action::NoteWal | Action::Tombstone | Action::PruneArchives | Action::PublishMembers => true,
+            Action::ReleaseHook { .. } => !observed.hook_waits,
+            _ => false,
+        };
         Self {
             name,
             verb,
