@@ -24,7 +24,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "agent/src/",
         parent: &["sidecar"],
-        order: "run, supervise, install > agent > act > report > maintenance > observe > leadership, rollback > member > context, metrics > clock, flags, pod_metrics",
+        order: "run, supervise, install > agent > act > report > maintenance > observe > leadership, rollback > member > context, metrics > clock, flags",
     },
     Layers {
         program: "crates/api/src/",

@@ -2,5 +2,6 @@
 
 pub(crate) mod backoff;
 pub(crate) mod http_get;
+pub(crate) mod pod_metrics;
 pub(crate) mod request_counts;
 pub(crate) mod secure_get;

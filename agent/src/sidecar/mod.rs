@@ -14,7 +14,6 @@ mod maintenance;
 mod member;
 mod metrics;
 mod observe;
-mod pod_metrics;
 mod report;
 mod rollback;
 pub(crate) mod run;

@@ -19,9 +19,9 @@ use tokio::time::sleep;
 
 use super::followers::report_of;
 use crate::etcd::{Etcd, ListedMember, MemberStatus};
+use crate::net::pod_metrics::{LastCompaction, MetricsPage};
 use crate::pod::config::Config;
 use crate::sidecar::context::Context;
-use crate::sidecar::pod_metrics::{LastCompaction, MetricsPage};
 
 /// The interval between checks, in seconds. They begin with each minute of the clock, so that all agents pick the same
 /// compaction, even if etcd compacts every few seconds.

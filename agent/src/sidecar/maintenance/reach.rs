@@ -9,9 +9,9 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::task::Task;
+use crate::net::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
-use crate::sidecar::pod_metrics::MetricsPage;
 
 /// The interval between two readings while all voters are connected, and while one is not.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);

@@ -7,8 +7,8 @@ use muster_membership::timing::FRESHNESS;
 use tokio::time::sleep;
 
 use super::Observer;
+use crate::net::pod_metrics::MetricsPage;
 use crate::sidecar::member::LocalMember;
-use crate::sidecar::pod_metrics::MetricsPage;
 
 /// How long each Status request to a new learner is waited for. A later response counts in the next iteration.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_millis(40);

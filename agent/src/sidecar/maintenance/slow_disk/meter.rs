@@ -10,8 +10,8 @@ use tokio::time::sleep;
 
 use super::latency::Histogram;
 use crate::net::http_get::http_get;
+use crate::net::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
-use crate::sidecar::pod_metrics::MetricsPage;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The number of requests whose median is the CPU delay.

@@ -9,9 +9,9 @@ use muster_api::protocol::status_report::RoomReport;
 use muster_membership::{Identity, MemberId};
 
 use crate::etcd::{DatabaseUsage, Failure, ListedMember, MemberStatus};
+use crate::net::pod_metrics::{LastCompaction, MetricsPage};
 use crate::sidecar::context::Context;
 use crate::sidecar::maintenance::followers::report_of;
-use crate::sidecar::pod_metrics::{LastCompaction, MetricsPage};
 
 /// The timeout for each request to a member.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);

@@ -23,11 +23,11 @@ use self::plan::{Compacted, Compactor, Finding, MINIMUM, Survey};
 use crate::etcd::{DatabaseUsage, Failure, ListedMember};
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::history_shortened;
+use crate::net::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
 use crate::sidecar::maintenance::followers::report_of;
 use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
-use crate::sidecar::pod_metrics::MetricsPage;
 
 /// The timeout for a member's metrics. A member that is down must not delay a compaction for long.
 const METRICS_TIMEOUT: Duration = Duration::from_millis(500);

@@ -6,7 +6,7 @@ use muster_membership::{ClusterId, EtcdStatus, Identity, MemberId, Time};
 use super::super::members::Details;
 use super::*;
 use crate::etcd::{EtcdVersion, MemberStatus};
-use crate::sidecar::pod_metrics::LastCompaction;
+use crate::net::pod_metrics::LastCompaction;
 
 const MIB: u64 = 1 << 20;
 

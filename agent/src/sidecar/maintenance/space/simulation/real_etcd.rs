@@ -11,8 +11,8 @@ use super::super::room::budget::Retention;
 use super::etcd::Cluster;
 use super::world::{BASE_MEMORY, MB, MIB};
 use crate::etcd::Etcd;
+use crate::net::pod_metrics::MetricsPage;
 use crate::pod::certificates::Certificates;
-use crate::sidecar::pod_metrics::MetricsPage;
 use crate::volume::wal;
 
 const VALUE: u64 = 800_000;

@@ -13,7 +13,7 @@ use super::super::room::budget::Measured;
 use super::super::room::message::report;
 use super::world::{Agent, MB, World};
 use crate::etcd::{EtcdVersion, MemberStatus};
-use crate::sidecar::pod_metrics::LastCompaction;
+use crate::net::pod_metrics::LastCompaction;
 
 /// The bytes that a defragmentation copies in a second.
 const COPY_RATE: u64 = 50 * MB;
