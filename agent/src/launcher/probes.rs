@@ -59,14 +59,14 @@ pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
 
 /// Listens on all addresses, dual-stack if possible.
 async fn listen(port: u16) -> TcpListener {
+    let addresses = [Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()].map(|ip| SocketAddr::new(ip, port));
     let mut logged = false;
     loop {
-        for address in [Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()] {
-            match TcpListener::bind(SocketAddr::new(address, port)).await {
-                Ok(listener) => return listener,
-                Err(error) if !logged => tracing::error!(%error, "cannot listen on port {port}"),
-                Err(_) => {}
-            }
+        // `bind` takes the first address that works, so a pod without IPv6 is no error.
+        match TcpListener::bind(&addresses[..]).await {
+            Ok(listener) => return listener,
+            Err(error) if !logged => tracing::error!(%error, "cannot listen on port {port}"),
+            Err(_) => {}
         }
         logged = true;
         sleep(BIND_RETRY).await;

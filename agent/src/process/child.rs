@@ -1,6 +1,6 @@
 //! Signals and reaps child processes, for a parent that may be PID 1 of its container.
 
-use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
+use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait, waitpid};
 
 /// How a child exited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,7 +47,12 @@ pub(crate) fn reap_only(child: Option<Pid>) -> Option<Ended> {
 fn collect(child: Option<Pid>, everyone: bool) -> Option<Ended> {
     let whom = if everyone { None } else { Some(child?) };
     loop {
-        match waitpid(whom, WaitOptions::NOHANG) {
+        // `waitpid(None)` would miss orphans in other process groups, such as those of a `kubectl exec`.
+        let exited = match whom {
+            Some(_) => waitpid(whom, WaitOptions::NOHANG),
+            None => wait(WaitOptions::NOHANG),
+        };
+        match exited {
             Ok(Some((pid, status))) if Some(pid) == child => {
                 return match (status.exit_status(), status.terminating_signal()) {
                     (Some(code), _) => Some(Ended::Code(code)),
@@ -68,5 +73,35 @@ fn collect(child: Option<Pid>, everyone: bool) -> Option<Ended> {
 pub(crate) fn kill(child: Pid, signal: i32) {
     if let Some(signal) = Signal::from_named_raw(signal) {
         _ = kill_process(child, signal);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::process::CommandExt as _;
+    use std::process::Command;
+
+    use rustix::process::{WaitId, WaitIdOptions, waitid};
+
+    use super::*;
+
+    const NAME: &str = "process::child::tests::an_orphan_of_another_process_group_is_reaped";
+    const ALONE: &str = "MUSTER_TEST_ALONE";
+
+    /// It would reap the children of other tests, so it runs again in a process of its own.
+    #[test]
+    fn an_orphan_of_another_process_group_is_reaped() {
+        if std::env::var_os(ALONE).is_none() {
+            let mut again = Command::new(std::env::current_exe().unwrap());
+            let output = again.args(["--exact", NAME]).env(ALONE, "1").output().unwrap();
+            let said = String::from_utf8_lossy(&output.stdout);
+            assert!(said.contains("1 passed"), "{said}");
+            return;
+        }
+        let mut orphan = Command::new("true").process_group(0).spawn().unwrap();
+        let exit = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        waitid(WaitId::Pid(Pid::from_child(&orphan)), exit).unwrap();
+        assert_eq!(collect(None, true), None);
+        orphan.wait().expect_err("it is still a zombie");
     }
 }
