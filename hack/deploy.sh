@@ -18,11 +18,15 @@ source hack/context.sh
 
 NAMESPACE=muster-system
 
+# The context is fixed at the start: the build takes minutes, in which another shell may switch it.
+fix_context() {
+	need_kubectl
+	CONTEXT=${CONTEXT:-$(kubectl config current-context)} || die "select a cluster with 'kubectl config use-context NAME'"
+}
+
 need_cluster() {
 	local release
-	need_kubectl
-	# The context is fixed at the start: the build takes minutes, in which another shell may switch it.
-	CONTEXT=${CONTEXT:-$(kubectl config current-context)} || die "select a cluster with 'kubectl config use-context NAME'"
+	fix_context
 	release=$(kc --request-timeout 20s -n "$NAMESPACE" get deployment muster-operator --ignore-not-found \
 		-o 'jsonpath={.metadata.annotations.meta\.helm\.sh/release-name}') || die "cannot read from the cluster of context $CONTEXT"
 	[[ -z $release ]] || die "the Helm release $release manages the operator in context $CONTEXT: use helm upgrade or helm uninstall"
@@ -58,8 +62,7 @@ install_operator() {
 push_for_chart() {
 	local tag
 	need_registry
-	need_kubectl
-	CONTEXT=${CONTEXT:-$(kubectl config current-context)} || die "select a cluster with 'kubectl config use-context NAME'"
+	fix_context
 	tag=$(work_tree_tag)
 	find_platforms
 	push_images "$tag" "${PLATFORMS[@]}"
