@@ -3,13 +3,12 @@
 //! etcd would wait 7 s for those streams, which their clients never close. A fixed shorter time would not do: etcd stops its
 //! listeners one after the other, so one can keep taking requests while a watch holds up another.
 
-use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use muster_api::protocol::names::METRICS_PORT;
 use tokio::time::sleep;
 
-use crate::net::http_get::http_get;
+use crate::net::pod_metrics::MetricsPage;
 
 /// The time without a request after which all clients have moved, and the last response has been sent.
 const QUIET: Duration = Duration::from_millis(250);
@@ -17,11 +16,11 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Returns once etcd is a follower that has had no request for [`QUIET`]. Without its metrics, it never returns.
 pub(super) async fn finished() {
-    let etcd = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
+    let etcd = format!("127.0.0.1:{METRICS_PORT}");
     let mut before = None;
     loop {
-        let response = http_get(etcd, "/metrics", TIMEOUT).await.ok();
-        let counts = response.and_then(|it| Counts::of_follower(&String::from_utf8_lossy(it.body())));
+        let page = MetricsPage::at(&etcd, TIMEOUT).await.ok();
+        let counts = page.as_ref().and_then(Counts::of_follower);
         if counts
             .zip(before)
             .is_some_and(|(now, before)| now.is_idle_since(before))
@@ -42,19 +41,13 @@ struct Counts {
 
 impl Counts {
     /// `None` for a leader, which transfers leadership only at the end of its shutdown.
-    fn of_follower(metrics: &str) -> Option<Self> {
-        let sum = |name: &str| {
-            let lines = metrics
-                .lines()
-                .filter(|line| line.starts_with(name) && !line.contains("\"bidi_stream\""));
-            let values = lines.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok());
-            values.map(|value| value as u64).reduce(u64::saturating_add)
-        };
+    fn of_follower(page: &MetricsPage) -> Option<Self> {
+        let calls = |name| Some((page.sum(name, "")? - page.sum(name, r#""bidi_stream""#).unwrap_or(0.0)) as u64);
         let counts = Self {
-            started: sum("grpc_server_started_total{")?,
-            handled: sum("grpc_server_handled_total{")?,
+            started: calls("grpc_server_started_total")?,
+            handled: calls("grpc_server_handled_total")?,
         };
-        (sum("etcd_server_is_leader ")? == 0).then_some(counts)
+        (page.sum("etcd_server_is_leader", "")? < 1.0).then_some(counts)
     }
 
     fn is_idle_since(self, before: Self) -> bool {
@@ -67,13 +60,14 @@ mod tests {
     use super::*;
 
     fn counts(leads: u8, started: &str, failed: u8) -> Option<Counts> {
-        Counts::of_follower(&format!(
+        let text = format!(
             "etcd_server_is_leader {leads}\n\
              grpc_server_started_total{{grpc_type=\"unary\"}} {started}\n\
              grpc_server_started_total{{grpc_type=\"bidi_stream\"}} 3\n\
              grpc_server_handled_total{{grpc_code=\"OK\",grpc_type=\"unary\"}} 1e+06\n\
              grpc_server_handled_total{{grpc_code=\"Canceled\",grpc_type=\"unary\"}} {failed}\n"
-        ))
+        );
+        Counts::of_follower(&text.as_str().into())
     }
 
     #[test]
@@ -85,6 +79,6 @@ mod tests {
         assert!(done.is_idle_since(done));
         assert!(!open.is_idle_since(open) && !done.is_idle_since(open));
         assert_eq!(counts(1, "1e+06", 0), None);
-        assert_eq!(Counts::of_follower("etcd_server_is_leader 0\n"), None);
+        assert_eq!(Counts::of_follower(&"etcd_server_is_leader 0\n".into()), None);
     }
 }

@@ -35,8 +35,17 @@ impl MetricsPage {
     pub(crate) async fn read(url: &str, port: u16, within: Duration) -> Result<Self> {
         let host = url.split_once("://").and_then(|(_, rest)| rest.rsplit_once(':'));
         let (host, _) = host.with_context(|| format!("{url} has no port"))?;
-        let address = format!("{host}:{port}");
-        let answer = http_get(&address, "/metrics", within).await.context(address.clone())?;
+        Self::at(&format!("{host}:{port}"), within).await
+    }
+
+    /// Scrapes this host and port.
+    ///
+    /// # Errors
+    /// The request fails.
+    pub(crate) async fn at(address: &str, within: Duration) -> Result<Self> {
+        let answer = http_get(address, "/metrics", within)
+            .await
+            .context(address.to_owned())?;
         ensure!(answer.status() == StatusCode::OK, "{address}: {}", answer.status());
         Ok(Self(String::from_utf8_lossy(answer.body()).into_owned()))
     }
