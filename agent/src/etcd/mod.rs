@@ -35,7 +35,7 @@ use prometheus_client::metrics::counter::Counter;
 use crate::net::request_counts::RequestCounts;
 use crate::pod::certificates::Certificates;
 pub(crate) use exit_reason::{exit_reason, is_disk_full};
-pub(crate) use peer_port::PeerPort;
+pub(crate) use peer_port::{PeerAccess, PeerPort};
 pub(crate) use quota::{DatabaseUsage, ListedMember};
 pub(crate) use requests::PendingRequests;
 pub(crate) use session::Session;

@@ -38,6 +38,30 @@ fn encode(message: &RaftMessage) -> Vec<u8> {
     .encode_to_vec()
 }
 
+/// How to connect to a peer port, at whichever address its pod has.
+pub(crate) struct PeerAccess {
+    pub(crate) port: u16,
+    /// Empty for plain text, which peers still use during a switch to or from TLS.
+    pub(crate) certificates: Certificates,
+}
+
+impl PeerAccess {
+    /// Takes the port and the scheme from a peer URL.
+    ///
+    /// # Errors
+    /// The URL is malformed, or has no port.
+    pub(crate) fn of(certificates: &Certificates, peer_url: &str) -> Result<Self> {
+        let url: hyper::Uri = peer_url.parse()?;
+        Ok(Self {
+            port: url.port_u16().with_context(|| format!("{peer_url} has no port"))?,
+            certificates: match url.scheme_str() {
+                Some("https") => certificates.clone(),
+                _ => Certificates::default(),
+            },
+        })
+    }
+}
+
 /// A connection to a member's peer port. The caller sets the timeouts.
 #[derive(Debug)]
 pub(crate) struct PeerPort {
@@ -52,21 +76,11 @@ impl PeerPort {
     /// The connection fails.
     pub(crate) async fn open(certificates: &Certificates, client_url: &str, member: &Responder) -> Result<Self> {
         let listed = member.list.members.get(&member.raft.status.identity.member);
-        let peer: hyper::Uri = listed
-            .and_then(|it| it.peer_urls.first())
-            .context("no peer URL")?
-            .parse()?;
+        let peer_url = listed.and_then(|it| it.peer_urls.first()).context("no peer URL")?;
+        let peer = PeerAccess::of(certificates, peer_url)?;
         let client: hyper::Uri = client_url.parse()?;
-        let (host, port) = client
-            .host()
-            .zip(peer.port_u16())
-            .context("a URL lacks its host or port")?;
-        let host = format!("{host}:{port}");
-        let certificates = match peer.scheme_str() {
-            Some("https") => certificates,
-            _ => &Certificates::default(),
-        };
-        let stream = connect(certificates, &host).await.with_context(|| host.clone())?;
+        let host = format!("{}:{}", client.host().context("the client URL has no host")?, peer.port);
+        let stream = connect(&peer.certificates, &host).await.with_context(|| host.clone())?;
         Ok(Self {
             connection: Connection::open(stream).await?,
             host,

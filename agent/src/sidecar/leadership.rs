@@ -26,18 +26,20 @@ const LONGEST_DELIVERY: Duration = Duration::from_millis(700);
 pub(super) struct Transfer<'a> {
     pub(super) ctx: &'a Context,
     pub(super) leader_url: &'a str,
-    pub(super) successor_url: &'a str,
+    /// `None` if the successor has not responded lately. `MoveLeader` does not need it.
+    pub(super) successor_url: Option<&'a str>,
     pub(super) successor: Identity,
 }
 
 /// The state between the two steps.
-struct SteppedDown {
+struct SteppedDown<'a> {
     message: RaftMessage,
+    successor_url: &'a str,
     successor: PeerPort,
     sent: Instant,
 }
 
-impl Transfer<'_> {
+impl<'a> Transfer<'a> {
     /// Returns once the successor leads.
     ///
     /// # Errors
@@ -57,43 +59,45 @@ impl Transfer<'_> {
         self.ctx.etcd.move_leader(self.leader_url, cluster, member).await
     }
 
-    async fn step_down(self) -> Result<SteppedDown> {
-        let (message, leader, successor) = stage("reading both members", self.prepare()).await?;
+    async fn step_down(self) -> Result<SteppedDown<'a>> {
+        let successor_url = self.successor_url.context("the successor is not responding")?;
+        let (message, leader, successor) = stage("reading both members", self.prepare(successor_url)).await?;
         let sent = Instant::now();
         stage("asking the leader to step down", leader.send(&message)).await?;
         Ok(SteppedDown {
             message,
+            successor_url,
             successor,
             sent,
         })
     }
 
     /// Decides the first step, and connects to both peer ports, so that a closed one is found while there still is a leader.
-    async fn prepare(self) -> Result<(RaftMessage, PeerPort, PeerPort)> {
+    async fn prepare(self, successor_url: &str) -> Result<(RaftMessage, PeerPort, PeerPort)> {
         let (ctx, certificates) = (self.ctx, &self.ctx.config.certificates);
         let committed = await_status(ctx, self.leader_url, |_| true).await?.committed;
-        let read = |url| read_member(ctx, url, |it| has_applied(it, committed));
-        let (leader, successor) = tokio::try_join!(read(self.leader_url), read(self.successor_url))?;
+        let read = |url| read_member(ctx, url, |it| it.has_applied(committed));
+        let (leader, successor) = tokio::try_join!(read(self.leader_url), read(successor_url))?;
         let message = leader_change::step_down(&leader, &successor, self.successor, committed).map_err(Error::msg)?;
         let ports = tokio::try_join!(
             PeerPort::open(certificates, self.leader_url, &leader),
-            PeerPort::open(certificates, self.successor_url, &successor)
+            PeerPort::open(certificates, successor_url, &successor)
         )?;
         Ok((message, ports.0, ports.1))
     }
 
-    async fn campaign(self, state: SteppedDown) -> Result<()> {
+    async fn campaign(self, state: SteppedDown<'_>) -> Result<()> {
         stage("asking the successor to campaign", async {
             let last = await_status(self.ctx, self.leader_url, |it| {
                 it.status.leader != Some(state.message.to)
             })
             .await?;
             tracing::info!("the leader has stepped down, and queues new writes");
-            let has_caught_up = |it: &RaftStatus| has_applied(it, last.committed);
-            await_status(self.ctx, self.successor_url, has_caught_up).await?;
+            let has_caught_up = |it: &RaftStatus| it.has_applied(last.committed);
+            await_status(self.ctx, state.successor_url, has_caught_up).await?;
             // The uncommitted entries are one fsync behind, on a path whose speed the time so far has measured.
             sleep_until(state.sent + (DELIVERY_TIME + 3 * state.sent.elapsed()).min(LONGEST_DELIVERY)).await;
-            let successor = read_member(self.ctx, self.successor_url, has_caught_up).await?;
+            let successor = read_member(self.ctx, state.successor_url, has_caught_up).await?;
             let message = leader_change::campaign(&state.message, &successor).map_err(Error::msg)?;
             state.successor.send(&message).await
         })
@@ -113,11 +117,6 @@ impl Transfer<'_> {
 /// Runs a stage with its timeout, and names it in the error.
 pub(super) async fn stage<T>(name: &'static str, work: impl Future<Output = Result<T>>) -> Result<T> {
     timeout(STAGE_TIMEOUT, work).await.context(name)?.context(name)
-}
-
-/// Whether a member has applied all that it knows to be committed, and at least the index `committed`.
-pub(super) fn has_applied(raft: &RaftStatus, committed: u64) -> bool {
-    raft.status.applied >= raft.committed.max(committed)
 }
 
 /// Waits until a member's `Status` is `ready`, and then reads its member list.

@@ -9,9 +9,8 @@ use muster_membership::{ClusterId, Identity, MemberId, Reading};
 use tokio::time::timeout;
 
 use super::Executor;
-use crate::etcd::Failure;
+use crate::etcd::{Failure, PeerAccess};
 use crate::net::secure_get::secure_get;
-use crate::pod::certificates::Certificates;
 use crate::sidecar::leadership::Transfer;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;
@@ -30,10 +29,7 @@ impl Executor {
         let (cluster, leader) = self.change_endpoint(member)?;
         // A member that the volume cannot record would be mistaken for another volume's, and removed again.
         if let Err(error) = opened(&mut member.volume)?.rewrite() {
-            return record_outcome(
-                member,
-                Err(Failure::Refused(format!("cannot write to the volume: {error}"))),
-            );
+            return Err(refuse(member, format!("cannot write to the volume: {error}")));
         }
         let me = &member.observed.me;
         let peer_url = member.observed.listed_at.as_ref().unwrap_or(&me.peer_url).clone();
@@ -59,7 +55,7 @@ impl Executor {
         let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
         let id = own.ok_or_else(|| anyhow::anyhow!("the local etcd has not reported its member ID"))?;
         if let Err(error) = self.others_listen_as(member, peer_url).await {
-            return record_outcome(member, Err(Failure::Refused(format!("{error:#}"))));
+            return Err(refuse(member, format!("{error:#}")));
         }
         member.invalidate_list();
         let changed = self.ctx.etcd.change_peer_url(&url, cluster, id, peer_url).await;
@@ -69,15 +65,10 @@ impl Executor {
     /// Checks that all other members are reachable with the scheme and port of `peer_url`. Their established
     /// connections would hide a NetworkPolicy that blocks the port, or a rejected certificate.
     async fn others_listen_as(&self, member: &LocalMember, peer_url: &str) -> anyhow::Result<()> {
-        let port = peer_url.rsplit(':').next().unwrap_or_default();
-        let certificates = match peer_url.starts_with("https") {
-            true => self.ctx.config.certificates.clone(),
-            false => Certificates::default(),
-        };
-        let certificates = &certificates;
+        let peer = &PeerAccess::of(&self.ctx.config.certificates, peer_url)?;
         let asked = member.known_addresses().into_values().map(async |address| {
-            let host = format!("{}:{port}", address.host);
-            let answer = secure_get(certificates, &host, "/members", CONNECT_TIMEOUT).await;
+            let host = format!("{}:{}", address.host, peer.port);
+            let answer = secure_get(&peer.certificates, &host, "/members", CONNECT_TIMEOUT).await;
             let answer =
                 answer.with_context(|| format!("cannot reach {host} with the new peer URL's scheme and port"))?;
             anyhow::ensure!(answer.status() == 200, "{host}: {}", answer.status());
@@ -101,16 +92,8 @@ impl Executor {
             // The removal makes etcd exit. If the launcher misses this message, the container restarts once more.
             _ = self.ctx.launcher.send_leaving();
         }
-        let mut removed = self.ctx.etcd.remove(&url, cluster, id).await;
+        let removed = self.ctx.etcd.remove(&url, cluster, id).await;
         let is_ending = std::mem::take(&mut self.is_stopping_etcd);
-        if is_ending
-            && removed.as_ref().is_err_and(Failure::is_unhealthy_cluster)
-            && self.exits_within(EXIT_TIMEOUT).await
-        {
-            // The leader removes a connected member only if the others have been connected for 5 s. It removes a
-            // stopped member at once.
-            removed = self.ctx.etcd.remove(&url, cluster, id).await;
-        }
         if own == Some(id) && removed.is_ok() && !is_ending {
             // A removed etcd keeps accepting writes for up to 1 s, and fails them all. The signal moves its clients to
             // other members.
@@ -122,6 +105,7 @@ impl Executor {
     }
 
     /// Stops the local etcd, and waits for its exit, which shows that it has finished its requests. The removal would fail them.
+    /// The leader also removes a stopped member at once, and a connected one only if the others have been connected for 5 s.
     pub(super) async fn stop_etcd(&mut self, member: &mut LocalMember) -> anyhow::Result<()> {
         // Stop etcd only if there is a leader to request the removal from.
         let (_, url) = self.change_endpoint(member)?;
@@ -163,12 +147,10 @@ impl Executor {
         leader_url: &str,
         successor: Identity,
     ) -> Result<(), Failure> {
-        let silent = || Failure::Refused("the successor is not responding".into());
-        let successor_url = &member.url_of(successor).ok_or_else(silent)?;
         Transfer {
             ctx: &self.ctx,
             leader_url,
-            successor_url,
+            successor_url: member.url_of(successor).as_deref(),
             successor,
         }
         .run()
@@ -185,7 +167,7 @@ impl Executor {
         let Some(url) = leader.and_then(|id| member.url_of(Identity { member: id, cluster })) else {
             // Make the next poll ask the peers for the leader before this action is retried.
             member.observed.peers = Reading::default();
-            return record_outcome(member, Err(Failure::Refused("the leader is not responding".into())));
+            return Err(refuse(member, "the leader is not responding".into()));
         };
         Ok((cluster, url))
     }
@@ -198,7 +180,13 @@ fn voters_urls(member: &LocalMember, cluster: ClusterId) -> Vec<String> {
         .collect()
 }
 
-/// Records a refusal for the seat's message.
+/// Records why the agent does not request a change. The error is no [`Failure`], so the metrics do not count it as etcd's refusal.
+fn refuse(member: &mut LocalMember, why: String) -> anyhow::Error {
+    member.observed.refusal = Some(why.clone());
+    anyhow::Error::msg(why)
+}
+
+/// Records etcd's refusal for the seat's message.
 fn record_outcome<T>(member: &mut LocalMember, outcome: Result<T, Failure>) -> anyhow::Result<T> {
     // "unhealthy cluster" sounds alarming, but usually means that a member has only just connected.
     let outcome = outcome.map_err(|failure| match failure.is_unhealthy_cluster() {

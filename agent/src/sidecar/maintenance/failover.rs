@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 use super::task::Task;
 use crate::etcd::PeerPort;
 use crate::sidecar::context::Context;
-use crate::sidecar::leadership::{has_applied, read_member, stage};
+use crate::sidecar::leadership::{read_member, stage};
 use crate::sidecar::member::MemberView;
 use crate::socket::server::{LauncherPhase, LauncherState};
 
@@ -100,7 +100,7 @@ async fn elect(ctx: &Context, leader: Identity, urls: &[String]) -> Result<()> {
     }
     let reads = urls
         .iter()
-        .map(|url| timeout(FOLLOWER_TIMEOUT, read_member(ctx, url, |it| has_applied(it, 0))));
+        .map(|url| timeout(FOLLOWER_TIMEOUT, read_member(ctx, url, |it| it.has_applied(0))));
     let responses = urls.iter().zip(join_all(reads).await);
     let (urls, followers): (Vec<_>, Vec<_>) = responses.filter_map(|(url, it)| Some((url, it.ok()?.ok()?))).unzip();
     let message = leader_change::after_exit(leader, &followers).map_err(Error::msg)?;

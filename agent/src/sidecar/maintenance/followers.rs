@@ -78,7 +78,7 @@ impl Followers {
         let transfer = Transfer {
             ctx: &self.ctx,
             leader_url: &self.ctx.local_url(),
-            successor_url: &to.url,
+            successor_url: Some(&to.url),
             successor: Identity { member, cluster },
         };
         transfer.run().await

@@ -15,6 +15,7 @@
 
 use std::cmp::Reverse;
 
+use crate::quorum::quorum;
 use crate::types::{ClusterId, EtcdStatus, Identity, MemberId, MemberList};
 
 #[cfg(test)]
@@ -37,6 +38,14 @@ pub struct RaftStatus {
     pub committed: u64,
     /// Its major and minor version, if it can be parsed.
     pub version: Option<(u32, u32)>,
+}
+
+impl RaftStatus {
+    /// Whether the member has applied all that it knows to be committed, and at least the index `committed`.
+    #[must_use]
+    pub fn has_applied(&self, committed: u64) -> bool {
+        self.status.applied >= self.committed.max(committed)
+    }
 }
 
 /// A member that has just responded.
@@ -88,7 +97,7 @@ pub fn step_down(
         successor.raft.status.identity == to && old != to,
         "another member responded at the successor's address",
     )?;
-    check_agreement(&[leader, successor], old, committed)?;
+    check_agreement(&[leader, successor], old, leader.raft.term, committed)?;
     Ok(RaftMessage {
         kind: MessageKind::StepDown,
         cluster: old.cluster,
@@ -111,12 +120,8 @@ pub fn campaign(step_down: &RaftMessage, successor: &Responder) -> Result<RaftMe
         successor.raft.status.identity == identity(step_down.from),
         "another member responded at the successor's address",
     )?;
-    check_agreement(&[successor], identity(step_down.to), 0)?;
-    check_follower(
-        &successor.raft,
-        identity(step_down.to),
-        step_down.term.saturating_sub(1),
-    )?;
+    let term = step_down.term.saturating_sub(1);
+    check_agreement(&[successor], identity(step_down.to), term, 0)?;
     Ok(campaign_of(&successor.raft, step_down.to))
 }
 
@@ -133,12 +138,12 @@ pub fn after_exit(leader: Identity, followers: &[Responder]) -> Result<RaftMessa
         .max_by_key(|it| (it.raft.committed, Reverse(member(it))));
     let best = best.ok_or("no follower responds")?;
     // Without a leader, the others never learn of the best one's last commits. Their member lists show if that matters.
-    check_agreement(&Vec::from_iter(followers), leader, 0)?;
+    check_agreement(&Vec::from_iter(followers), leader, best.raft.term, 0)?;
     let responds = |id: MemberId| followers.iter().any(|it| member(it) == id);
     require(!responds(leader.member), "the leader still responds")?;
     let live = best.list.voters().filter(|(id, _)| responds(**id)).count();
     require(
-        live > best.list.voters().count() / 2,
+        live >= quorum(best.list.voters().count()),
         "the followers that respond are no quorum",
     )?;
     Ok(campaign_of(&best.raft, leader.member))
@@ -156,15 +161,12 @@ fn campaign_of(candidate: &RaftStatus, leader: MemberId) -> RaftMessage {
     }
 }
 
-/// Checks that all are voters with the same leader, term and members, and have applied their own commits and `committed`.
+/// Checks that all are voters with this leader and term and the same members, and have applied their own commits and `committed`.
 /// No API shows an uncommitted membership change, but raft does not act on one either.
-fn check_agreement(members: &[&Responder], leader: Identity, committed: u64) -> Result<(), Refusal> {
+fn check_agreement(members: &[&Responder], leader: Identity, term: u64, committed: u64) -> Result<(), Refusal> {
     members.iter().try_for_each(|Responder { raft, list }| {
-        check_follower(raft, leader, members[0].raft.term)?;
-        require(
-            raft.status.applied >= committed.max(raft.committed) && *list == members[0].list,
-            UNAPPLIED,
-        )?;
+        check_follower(raft, leader, term)?;
+        require(raft.has_applied(committed) && *list == members[0].list, UNAPPLIED)?;
         let votes = |member| list.cluster == leader.cluster && list.voters().any(|(id, _)| *id == member);
         require(votes(raft.status.identity.member) && votes(leader.member), NO_VOTER)?;
         require(
