@@ -70,6 +70,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     backoff::append_last_error(&mut draft, observed, &memory);
     backoff::pace(&mut draft, observed, &mut memory, now);
     refused_removals::replace_leader(&mut draft, observed, &mut memory, now);
+    leave::forget_ended_drain(&draft, &mut memory);
     draft.decision(memory, now)
 }
 

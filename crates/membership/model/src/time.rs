@@ -16,6 +16,7 @@ const LONG_AGO: Time = Time(1);
 pub fn without_time(memory: &Memory) -> Memory {
     Memory {
         wait: None,
+        draining_since: None,
         pruned: true,
         prune_attempts: None,
         record_attempts: None,

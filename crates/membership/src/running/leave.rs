@@ -45,6 +45,10 @@ use crate::types::{
 /// The actions that follow the removal of this seat's member.
 const GONE: [Action; 2] = [Action::Tombstone, Action::ReleaseHook { left: true }];
 
+/// How long a drain continues even if the member is needed again. That happens between the stop of a higher seat's etcd and
+/// its removal, and a pod that became ready then would get new clients just before it leaves.
+const DRAIN_HOLD: Duration = TIME_TO_DRAIN.saturating_mul(2);
+
 /// Decides while the hook waits or the seat appears to be unwanted. `None` if there is nothing to do about either.
 pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Option<Draft> {
     let workload = match observed.workload.check(now) {
@@ -73,8 +77,13 @@ pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memor
     };
     match workload.demand(observed.me.seat) {
         Demand::Unwanted(wanted) => {
+            let is_held = memory.draining_since.is_some_and(|since| now.since(since) < DRAIN_HOLD);
+            let drains = is_held || is_removable(observed, status, wanted, now);
+            if drains {
+                memory.draining_since.get_or_insert(now);
+            }
             let mut draft = leave_now(observed, status, wanted, memory, now);
-            draft.drains = is_removable(observed, status, wanted, now);
+            draft.drains = drains;
             Some(draft)
         }
         Demand::Wanted(_) | Demand::Unspecified => {
@@ -84,6 +93,13 @@ pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memor
                 .hook_waits
                 .then(|| stay_member(observed, status, workload, memory, now))
         }
+    }
+}
+
+/// Ends the drain's timer with any decision that makes the pod ready again, so that the next drain gets its full time.
+pub(crate) fn forget_ended_drain(draft: &Draft, memory: &mut Memory) {
+    if draft.phase.is_some() && !draft.drains {
+        memory.draining_since = None;
     }
 }
 
@@ -237,7 +253,7 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
     if let Err(why) = quorum::may_remove(members, &staying, wanted, me) {
         return retry(Reason::QuorumAtRisk, why);
     }
-    if !member.learner && !is_drained(observed, now.since(since)) {
+    if !member.learner && !is_drained(observed, now.since(memory.draining_since.unwrap_or(now))) {
         return wait(Reason::Leaving, "serving until Services stop sending new clients")
             .within(TURN_INTERVAL)
             .reading([Need::Peers]);

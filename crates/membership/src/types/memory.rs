@@ -94,6 +94,8 @@ pub struct OrderWatch {
 pub struct Memory {
     /// When this seat began to leave. From then on, its agent adds and promotes no member.
     pub leaving_since: Option<Time>,
+    /// Since when this leaving seat has failed its readiness probe without a break.
+    pub draining_since: Option<Time>,
     /// Whether the local etcd was stopped in order to leave. That happens only once: if the removal fails, the next
     /// attempt is made while etcd runs.
     pub ended_to_leave: bool,
