@@ -146,12 +146,12 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
         ));
     }
     let rolls = found.rolls(change);
-    let is_edited = found.set.as_ref().is_some_and(|set| set.is_edited);
+    let replaces = found.replaces_pods(change);
     // A parent chart must be able to ship its own changes while a member is down.
-    if !rolls && !is_edited && change.replicas == replicas {
+    if !replaces && change.replicas == replicas {
         return Ok(());
     }
-    let replaced = if rolls && change.replicas == replicas && found.is_stalled(names) {
+    let replaced = if replaces && change.replicas == replicas && found.is_stalled(names) {
         // Kubernetes continues with the next pod only when this one is ready.
         replicas - 1..replicas
     } else if is_stuck && change.replicas == replicas {
@@ -160,7 +160,7 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
         0..replicas
     } else {
         found.is_healthy(names).map_err(Refusal::Unhealthy)?;
-        0..if rolls { replicas } else { 0 }
+        0..if replaces { replicas } else { 0 }
     };
     if rolls && change.replicas < replicas {
         return Err(Refusal::Risky(format!(
@@ -191,7 +191,12 @@ pub(super) fn pods_to_restart(names: &Names, found: &Found, change: &Change) -> 
 }
 
 impl Found {
-    /// Whether the change replaces the pods.
+    /// Whether the release may replace the pods: it changes their template, or Helm reverts somebody's edit of it.
+    fn replaces_pods(&self, change: &Change) -> bool {
+        self.rolls(change) || self.set.as_ref().is_some_and(|set| set.is_edited)
+    }
+
+    /// Whether the release changes the pod template.
     fn rolls(&self, change: &Change) -> bool {
         self.set.as_ref().and_then(|set| set.template.as_ref()) != Some(&change.template)
     }
@@ -226,7 +231,7 @@ impl Found {
             // An election alone also leaves no member ready.
             _ => 2 * sound <= self.replicas() as usize && self.pods.values().any(|pod| pod.fails),
         };
-        self.replicas() > 0 && !self.pods.is_empty() && self.rolls(change) && is_down && is_blocked
+        self.replicas() > 0 && !self.pods.is_empty() && self.replaces_pods(change) && is_down && is_blocked
     }
 
     /// Checks that some pod has the new minor version. Members that are down do not report which versions can read their data.

@@ -155,6 +155,8 @@ fn a_release_that_leaves_the_members_alone_needs_no_healthy_cluster() {
     let edited = |found: &mut Found, _: &mut Change| found.set.as_mut().unwrap().is_edited = true;
     healthy(3).with(edited).passes();
     healthy(3).with(edited).down(0).expect_refusal("db-0 is not ready");
+    healthy(3).with(edited).replaced(2).down(2).passes();
+    healthy(1).ephemeral().with(edited).expect_refusal("Risky");
 }
 
 #[test]
