@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::{Context as _, ensure};
 use futures::future::join_all;
 use muster_api::crd::status::SeatPhase;
+use muster_api::protocol::names::{AGENT_PORT, REPORT_PORT};
 use muster_api::protocol::status_report::{DiskReport, StatusReport};
 use muster_membership::transferee::{self, Transferee};
 use muster_membership::{ClusterId, EtcdStatus, Identity};
@@ -95,7 +97,7 @@ impl Followers {
             self.ctx.etcd.reads(&listed.url, PEER_TIMEOUT),
             report_of(&self.ctx.config, &listed.url, identity)
         );
-        let status = reads.and(status).ok()?.status;
+        let (status, report) = (reads.and(status).ok()?.status, report.ok());
         let stops = |report: &StatusReport| report.terminating || report.phase == SeatPhase::Leaving;
         if status.identity != identity || report.as_ref().is_some_and(stops) {
             return None;
@@ -118,11 +120,21 @@ impl Followers {
 
 /// The report from the agent of the member at this client URL. Checks the identity, because the address may have been
 /// reused.
-pub(super) async fn report_of(config: &Config, url: &str, identity: Identity) -> Option<StatusReport> {
-    let host = url.split_once("://")?.1.rsplit_once(':')?.0;
+///
+/// # Errors
+/// The request fails, or another member's agent responds.
+pub(super) async fn report_of(config: &Config, url: &str, identity: Identity) -> anyhow::Result<StatusReport> {
+    let address = url.split_once("://").and_then(|(_, rest)| rest.rsplit_once(':'));
+    let (host, _) = address.with_context(|| format!("{url} has no port"))?;
     let report = read_report(&ConnectionPool::default(), config, host, PEER_TIMEOUT).await;
-    report.ok().filter(|report| {
-        report.member_id.is_some_and(|id| id.0 == identity.member.0)
-            && report.cluster_id.is_some_and(|id| id.0 == identity.cluster.0)
-    })
+    let port = if config.certificates.are_used() {
+        REPORT_PORT
+    } else {
+        AGENT_PORT
+    };
+    let report = report.with_context(|| format!("{host}:{port}"))?;
+    let is_its = report.member_id.is_some_and(|id| id.0 == identity.member.0)
+        && report.cluster_id.is_some_and(|id| id.0 == identity.cluster.0);
+    ensure!(is_its, "the agent at {host} reports another member");
+    Ok(report)
 }

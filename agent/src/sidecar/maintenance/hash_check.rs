@@ -180,7 +180,7 @@ impl HashCheckWorker {
             member: other.id,
             ..own.status.identity
         };
-        let report = report_of(&self.config, &other.url, identity).await?;
+        let report = report_of(&self.config, &other.url, identity).await.ok()?;
         (report.version == own.release.version).then_some(report.data_hashes)
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::future::join_all;
-use muster_api::protocol::names::{AGENT_PORT, METRICS_PORT, REPORT_PORT};
+use muster_api::protocol::names::{AGENT_PORT, METRICS_PORT};
 use muster_api::protocol::status_report::RoomReport;
 use muster_membership::{Identity, MemberId};
 
@@ -116,9 +116,7 @@ async fn details(ctx: &Context, url: &str, identity: Identity) -> anyhow::Result
         removed: etcd.removed_revisions(),
         keys: etcd.keys(),
         room: report
-            .context(format!(
-                "has an agent that sends no report on port {REPORT_PORT} or {AGENT_PORT}"
-            ))?
+            .context("has an agent that sends no report")?
             .room
             .unwrap_or_default(),
     })

@@ -61,3 +61,26 @@ impl State<'_> {
         }
     }
 }
+
+/// The message about a full database that the agents do not compact. If it is empty, the operator advises making room by hand,
+/// which would crash a member whose Raft log does not fit.
+pub(super) fn without_compaction(defrag: Option<&DefragStep>, shortage: Option<&str>) -> String {
+    match (shortage, defrag) {
+        (Some(shortage), _) => format!("Do not make room yet, because {shortage}."),
+        (None, Some(DefragStep::Wait(why))) => format!("The agents cannot make room yet: {why}."),
+        (None, _) => String::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shortage_is_reported_even_without_early_compaction() {
+        let waits = DefragStep::Wait("the WAL of db-1 is too long".into());
+        assert!(without_compaction(Some(&waits), None).contains("db-1"));
+        assert!(without_compaction(None, Some("db-0 is short")).contains("db-0"));
+        assert_eq!(without_compaction(Some(&DefragStep::Futile), None), "");
+    }
+}

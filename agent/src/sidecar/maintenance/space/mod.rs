@@ -40,6 +40,8 @@ pub(crate) struct Space {
     compaction: Compaction,
     defrag: Defrag,
     quota_alarm: QuotaAlarm,
+    /// Whether the local member leads a cluster whose database is full.
+    leads_full: bool,
 }
 
 impl Space {
@@ -54,11 +56,13 @@ impl Space {
             compaction: Compaction::start(ctx)?,
             defrag: Defrag::start(ctx)?,
             quota_alarm: QuotaAlarm::start(ctx)?,
+            leads_full: false,
         })
     }
 
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
         let comes_first = self.comes_first(view);
+        self.leads_full = view.leads && view.usage.full;
         self.room.update(view);
         self.compaction.update(view, self.shortage().is_some());
         self.defrag
@@ -102,14 +106,19 @@ impl Space {
             );
         }
         let (config, others) = (&self.ctx.config, self.compaction.shortage());
-        self.compaction.finding().map_or_else(String::new, |finding| {
-            let state = State {
-                finding,
-                defrag: self.defrag.step(),
-                shortage: self.shortage().or(others.as_deref()),
-            };
-            state.message(&format!("{} -n {}", config.cluster, config.namespace))
-        })
+        let (defrag, shortage) = (self.defrag.step(), self.shortage().or(others.as_deref()));
+        match self.compaction.finding() {
+            Some(finding) => {
+                let state = State {
+                    finding,
+                    defrag,
+                    shortage,
+                };
+                state.message(&format!("{} -n {}", config.cluster, config.namespace))
+            }
+            None if self.leads_full => message::without_compaction(defrag.as_ref(), shortage),
+            None => String::new(),
+        }
     }
 
     /// The Event for an early compaction that has just finished.

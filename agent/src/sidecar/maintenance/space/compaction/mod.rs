@@ -6,6 +6,7 @@
 mod gain;
 mod history;
 pub(super) mod plan;
+mod shortages;
 #[cfg(test)]
 mod tests;
 
@@ -20,6 +21,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use self::plan::{Compacted, Compactor, Finding, MINIMUM, Survey};
+use self::shortages::Shortages;
 use crate::etcd::{DatabaseUsage, Failure, ListedMember};
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::history_shortened;
@@ -128,6 +130,7 @@ impl Compaction {
 
 async fn work(ctx: Arc<Context>, mut samples: watch::Receiver<Option<Sample>>, outcome: watch::Sender<Outcome>) {
     let mut known: Option<(Identity, Compactor)> = None;
+    let mut shortages = Shortages::default();
     while samples.changed().await.is_ok() {
         let Some(sample) = *samples.borrow_and_update() else {
             outcome.send_replace(Outcome::default());
@@ -138,7 +141,7 @@ async fn work(ctx: Arc<Context>, mut samples: watch::Receiver<Option<Sample>>, o
         let (mut failure, mut shortage) = (None, None);
         if compactor.observe(sample.usage, sample.now) && sample.acts {
             let mut found;
-            (found, shortage) = survey(&ctx, sample.identity).await;
+            (found, shortage) = survey(&ctx, sample.identity, &mut shortages).await;
             found.no_room |= sample.no_room;
             let target = compactor.decide(found);
             let still_acts = (*samples.borrow()).is_some_and(|now| now.acts && now.identity == sample.identity);
@@ -170,7 +173,7 @@ async fn compact(ctx: &Context, compactor: &mut Compactor, revision: u64) -> Res
 }
 
 /// Reads the members' metrics, and the first shortage that another agent reports.
-async fn survey(ctx: &Context, own: Identity) -> (Survey, Option<String>) {
+async fn survey(ctx: &Context, own: Identity, known: &mut Shortages) -> (Survey, Option<String>) {
     let read = async |url: &str| MetricsPage::read(url, METRICS_PORT, METRICS_TIMEOUT).await.ok();
     let shortage = async |other: &ListedMember| {
         let report = report_of(
@@ -181,7 +184,8 @@ async fn survey(ctx: &Context, own: Identity) -> (Survey, Option<String>) {
                 ..own
             },
         );
-        timeout(METRICS_TIMEOUT, report).await.ok()??.room?.shortage
+        let report = timeout(METRICS_TIMEOUT, report).await.ok()?.ok()?;
+        Some((other.id, report.room.and_then(|room| room.shortage)))
     };
     let url = ctx.local_url();
     let mut others = ctx.etcd.listed_members(&url).await.unwrap_or_default();
@@ -191,7 +195,7 @@ async fn survey(ctx: &Context, own: Identity) -> (Survey, Option<String>) {
         join_all(others.iter().map(|other| read(&other.url))),
         join_all(others.iter().map(shortage))
     );
-    let shortage = shortages.into_iter().flatten().next();
+    let shortage = known.first(shortages.into_iter().flatten(), ctx.now());
     let compaction = local.as_ref().map(MetricsPage::last_compaction);
     let survey = Survey {
         compacted: compaction.and_then(|it| it.revision).map_or(0, i64::unsigned_abs),

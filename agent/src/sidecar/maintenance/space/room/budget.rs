@@ -31,6 +31,8 @@ pub(crate) struct Retention {
     pub(crate) files: u64,
     /// etcd 3.5 frees memory only at a snapshot, and later versions every 100 entries.
     pub(crate) is_3_5: bool,
+    /// Whether `catch_up` is set by its experimental flag, which excludes the other one.
+    pub(crate) has_old_flag: bool,
 }
 
 impl Retention {
@@ -45,6 +47,7 @@ impl Retention {
             catch_up: number(catch_up.of(options), catch_up.of(&[])),
             files: number(MAX_WALS.of(options), 1 << 30),
             is_3_5,
+            has_old_flag: is_old || is_3_5,
         }
     }
 

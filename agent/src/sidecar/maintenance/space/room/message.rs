@@ -28,13 +28,14 @@ fn message(Shortage { lack, shorter }: Shortage, pod: &str, size_field: &str) ->
     };
     let mut cure = Vec::from_iter(raise(lack)).join(" and ");
     if let Some((it, rest)) = shorter {
-        let catch_up = if it.is_3_5 {
+        let catch_up = if it.has_old_flag {
             OLD_CATCH_UP_ENTRIES
         } else {
             CATCH_UP_ENTRIES
         };
+        let since = if it.is_3_5 { " (with etcd 3.5.14 or later)" } else { "" };
         let flags = format!(
-            "set {}={} and {}={} in spec.etcdOptions",
+            "set {}={} and {}={} in spec.etcdOptions{since}",
             SNAPSHOT_COUNT.flag, it.snapshot_count, catch_up.flag, it.catch_up
         );
         let steps = Vec::from_iter([flags].into_iter().chain(raise(rest))).join(" and ");
