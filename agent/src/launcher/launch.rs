@@ -47,7 +47,7 @@ const MAX_BACKOFF: Duration = Duration::from_secs(2);
 const LONG_RUN: Duration = Duration::from_secs(10);
 /// How long etcd may take to exit after a signal before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(30);
-/// The shorter timeout for a leaving member. By then it has finished its requests and is removed, so its watchers
+/// The shorter timeout for a leaving member. By then it has finished its requests, and its watchers
 /// should reconnect to another member. The other members have every write that it acknowledged.
 const LEAVE_TIMEOUT: Duration = Duration::from_millis(1_000);
 /// How long the launcher waits for the agent to acknowledge etcd's exit before it exits itself.

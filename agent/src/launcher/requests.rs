@@ -3,9 +3,11 @@
 //! etcd would wait 7 s for those streams, which their clients never close. A fixed shorter time would not do: etcd stops its
 //! listeners one after the other, so one can keep taking requests while a watch holds up another.
 
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use muster_api::protocol::names::METRICS_PORT;
+use muster_api::protocol::names::{CLIENT_PORT, METRICS_PORT};
+use tokio::net::TcpStream;
 use tokio::time::sleep;
 
 use crate::net::pod_metrics::MetricsPage;
@@ -13,9 +15,18 @@ use crate::net::pod_metrics::MetricsPage;
 /// The time without a request after which all clients have moved, and the last response has been sent.
 const QUIET: Duration = Duration::from_millis(250);
 const TIMEOUT: Duration = Duration::from_secs(2);
+/// The interval at which the client port is tried until it is closed.
+const PORT_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Returns once etcd is a follower that has had no request for [`QUIET`]. Without its metrics, it never returns.
+/// Returns once etcd is a follower that has closed its gRPC port, and has had no request for [`QUIET`]. Without its metrics, it
+/// never returns.
 pub(super) async fn finished() {
+    // A watch through the JSON gateway can hold up `httpPort`. gRPC clients have then not been told to move, and a gap between
+    // their requests proves nothing.
+    sleep(PORT_INTERVAL).await;
+    while TcpStream::connect((Ipv4Addr::LOCALHOST, CLIENT_PORT)).await.is_ok() {
+        sleep(PORT_INTERVAL).await;
+    }
     let etcd = format!("127.0.0.1:{METRICS_PORT}");
     let mut before = None;
     loop {

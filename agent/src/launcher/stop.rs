@@ -45,7 +45,9 @@ impl KillCause {
         match (self, is_leaving) {
             (Self::Done, _) => tracing::info!("etcd has closed its data files; killing it"),
             (Self::Idle, _) => tracing::info!("etcd has finished its requests; killing it so that watchers reconnect"),
-            (Self::Overdue, true) => tracing::info!("etcd has left the cluster; killing it so that watchers reconnect"),
+            (Self::Overdue, true) => {
+                tracing::info!("etcd is leaving the cluster; killing it so that watchers reconnect")
+            }
             (Self::Overdue, false) => tracing::warn!("etcd did not exit in time; killing it"),
         }
     }

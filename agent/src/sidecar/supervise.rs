@@ -48,7 +48,10 @@ pub(crate) fn supervise(args: &[OsString]) -> io::Result<()> {
                     backoff.reset();
                 }
                 let pause = backoff.pause();
-                tracing::error!("the agent exited ({ended:?}); restarting in {pause:?}");
+                tracing::error!(
+                    "the agent exited with status {}; restarting in {pause:?}",
+                    ended.status()
+                );
                 pause
             }
             Err(error) => {

@@ -85,6 +85,7 @@ impl Executor {
     }
 
     pub(super) async fn remove(&mut self, member: &mut LocalMember, id: MemberId) -> anyhow::Result<()> {
+        let is_ending = std::mem::take(&mut self.is_stopping_etcd);
         let (cluster, url) = self.change_endpoint(member)?;
         member.invalidate_list();
         let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
@@ -93,7 +94,6 @@ impl Executor {
             _ = self.ctx.launcher.send_leaving();
         }
         let removed = self.ctx.etcd.remove(&url, cluster, id).await;
-        let is_ending = std::mem::take(&mut self.is_stopping_etcd);
         if own == Some(id) && removed.is_ok() && !is_ending {
             // A removed etcd keeps accepting writes for up to 1 s, and fails them all. The signal moves its clients to
             // other members.
