@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Runs a command of the end-to-end program on a bed with the operator in it.
+# Runs a command of the end-to-end program on a test cluster with the operator in it.
 #
 #   hack/on-bed.sh COMMAND [ARGUMENTS...]
 #
-# BED says what becomes of the bed afterwards, also after a failure:
+# BED says what becomes of the cluster afterwards, also after a failure:
 #   as-found   it is removed if it was not up before (default)
 #   keep       it stays
 #   down       it is removed
@@ -21,7 +21,7 @@ esac
 
 put_back() {
 	[[ $after == down ]] || return 0
-	say "removing the test bed"
+	say "removing the test cluster"
 	"$TESTBED" down
 }
 trap put_back EXIT
@@ -30,7 +30,7 @@ trap 'exit 130' INT TERM
 hack/prerequisites.sh tests
 say "the end-to-end program"
 cargo build --locked -q --workspace --bin muster-e2e
-# Here and not where it is used: inside the bed there is no way to the modules.
+# Here and not where it is used: the test cluster's network reaches no module proxy.
 mkdir -p out
 (cd tests/churn-check && go build -o "$ROOT/out/churn-check" .)
 [[ ${ETCD:-} != pinned ]] || "$TESTBED" etcd-dir pinned >/dev/null

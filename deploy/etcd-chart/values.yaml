@@ -33,7 +33,7 @@ upgradeCheck:
   # Annotations for the pods of the check and of helm test, for example those of a service mesh.
   podAnnotations: {}
 
-# periodic or revision. With neither of these two values, etcd keeps one hour of history.
+# periodic or revision. With neither of these two values, etcd keeps one to two hours of history.
 autoCompactionMode: ""
 
 # How much history to keep: a duration, or a number of revisions.

@@ -58,7 +58,7 @@ build_all() {
 choose_size() {
 	local now
 	now=$(node_count)
-	((${1:-3} >= now || now == 0)) || [[ -z $1 ]] || die "the bed has $now nodes, not $1: run '$0 down' first"
+	((${1:-3} >= now || now == 0)) || [[ -z $1 ]] || die "the test cluster has $now nodes, not $1: run '$0 down' first"
 	if [[ -n $1 ]]; then echo "$1" >"$STATE/node-count"; elif ((now == 0)); then echo 3 >"$STATE/node-count"; fi
 }
 
@@ -96,4 +96,4 @@ kill_recorded() {
 	done
 }
 
-need_bed() { [[ -f $CONF/admin.kubeconfig && -d $RUN ]] || die "no bed is up: run '$0 up'"; }
+need_bed() { [[ -f $CONF/admin.kubeconfig && -d $RUN ]] || die "the test cluster is not running: run '$0 up'"; }

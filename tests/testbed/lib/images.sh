@@ -2,7 +2,7 @@
 # Container images: FROM scratch, so an image is a tar of a folder and three
 # JSON files (the OCI image layout); no image builder is needed.
 
-# Every image the bed brings: "reference target", or "reference target+variant"
+# The images that every node starts with: "reference target", or "reference target+variant"
 bed_images() {
 	local version
 	echo "$PAUSE_IMAGE pause"
@@ -115,7 +115,7 @@ add_blob() {
 	printf '{"mediaType":"%s","digest":"sha256:%s","size":%s}\n' "$3" "$sum" "$size"
 }
 
-# The bed's images, unpacked once into a containerd store that every new node
+# These images, unpacked once into a containerd store that every new node
 # starts from.
 store_seed() {
 	local image target archives=()

@@ -6,6 +6,6 @@
 lock_bed() {
 	exec 9>"$LOCK"
 	flock --nonblock 9 && return
-	say "another run is changing the bed; waiting for it"
+	say "another run is changing the test cluster; waiting for it"
 	flock --timeout 1800 9 || die "the other run has held $LOCK for half an hour"
 }

@@ -3,7 +3,7 @@
 show_status() {
 	local name node state memory
 	if ! [[ -d $RUN ]]; then
-		echo "no bed is up"
+		echo "the test cluster is not running"
 		return 1
 	fi
 	for name in etcd apiserver controller-manager scheduler provisioner cp-proxy loopback-inside loopback-outside; do
