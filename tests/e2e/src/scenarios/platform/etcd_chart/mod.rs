@@ -4,6 +4,7 @@ mod flux;
 mod outages;
 mod password;
 mod release;
+mod snapshots_on_pvc;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
@@ -42,6 +43,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-faults-password", "the same with a root password and without TLS", long_with_password).needs(&[Tool::Helm]).within(1_200),
     scenario!(Hard, "chart-outages", "the plugin on the chart's cluster, a lost quorum, a deleted namespace, and a crash loop", outages::plain).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Hard, "chart-outages-password", "the same with a root password and without TLS", outages::with_password).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
+    scenario!(Hard, "chart-snapshots-pvc", "snapshots on a PVC: a new release restores the latest one, and another a file from etcdctl", snapshots_on_pvc::run).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-password", "a password is turned on and changed; an empty store; a snapshot with the old password", password::run).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Hard, "chart-flux", "Flux's helm-controller installs, upgrades, remediates a refused upgrade, and uninstalls", flux::run).needs(&[Tool::HelmController]).within(1_200),
     scenario!(
@@ -139,12 +141,7 @@ async fn faults(release: &mut Release<'_>) -> Result<()> {
     writer.finish(&cluster).await?;
     cluster.put_data("before").await?;
 
-    cx.step("helm uninstall");
-    release
-        .helm
-        .run("uninstall", &["--cascade=foreground", "--wait"])
-        .await?;
-    ensure!(cluster.pods().await?.is_empty(), "Helm has not waited for the pods");
+    release.uninstall().await?;
     let again = release.install().await?;
     ensure!(again.cluster_id == first.cluster_id, "{first:?} became {again:?}");
     release.helm.run("test", &[]).await?;

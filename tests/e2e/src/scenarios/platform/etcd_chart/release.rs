@@ -61,6 +61,16 @@ impl<'a> Release<'a> {
         self.cluster.converged(3, secs(30)).await
     }
 
+    /// Uninstalls as the guide says. The `--wait` of Helm 4.2 sometimes fails at once, while the StatefulSet is still terminating.
+    pub(super) async fn uninstall(&self) -> Result<()> {
+        self.cluster.cx.step("helm uninstall");
+        self.helm.run("uninstall", &[]).await?;
+        let wait = "wait pods --selector etcd.etcd.io/cluster=shop-etcd --for delete --timeout 2m";
+        self.cluster.cx.kubectl.run_line(wait).await?;
+        ensure!(self.cluster.pods().await?.is_empty(), "a pod is left");
+        Ok(())
+    }
+
     /// Upgrades, and checks that `--wait` has waited for `size` members.
     pub(super) async fn upgrade(&mut self, value: &str, size: u32) -> Result<Settled> {
         self.helm("upgrade", value, true).await?;

@@ -1,0 +1,69 @@
+//! The chart's snapshots on a PVC, and the restore of a file that `etcdctl` has left there, as Bitnami's chart does.
+
+use anyhow::{Result, ensure};
+use serde_json::json;
+
+use super::outages::save;
+use super::release::Release;
+use crate::ctx::Ctx;
+use crate::scenarios::shared::backups::volume;
+
+pub(super) async fn run(cx: &Ctx) -> Result<()> {
+    cx.kubectl.apply(&volume("1Gi")).await?;
+    let values = [
+        "etcd.disasterRecovery.enabled=true,etcd.disasterRecovery.pvc.existingClaim=backups",
+        "etcd.disasterRecovery.cronjob.schedule=0 0 29 2 *",
+    ];
+    let mut release = Release::new(cx, &values).await?;
+    let cluster = release.cluster;
+    release.install().await?;
+    cluster.put_data("early").await?;
+    save_with_etcdctl(cx, "db-early").await?;
+    cluster.put_data("late").await?;
+    save(cx, "first").await?;
+
+    reinstall(&mut release, "etcd.startFromSnapshot.enabled=true").await?;
+    cluster.check_data("late").await?;
+
+    reinstall(&mut release, "etcd.startFromSnapshot.snapshotFilename=db-early").await?;
+    cluster.check_data("early").await?;
+    ensure!(
+        cluster.check_data("late").await.is_err(),
+        "the latest snapshot was restored, and not the file"
+    );
+    Ok(())
+}
+
+/// Deletes the release and its data, as the guide describes, and installs it with one more value.
+async fn reinstall(release: &mut Release<'_>, value: &str) -> Result<()> {
+    let cx = release.cluster.cx;
+    release.uninstall().await?;
+    cx.kubectl.run_line("delete jobs --all --cascade=foreground").await?;
+    let pvcs = [0, 1, 2].map(|seat| format!("pvc/data-shop-etcd-{seat}")).join(" ");
+    cx.kubectl
+        .run_line(&format!("delete {pvcs} configmap/shop-etcd-birth"))
+        .await?;
+    cx.watch.given_up("shop-etcd");
+    release.values.push(value.to_owned());
+    release.install().await.map(drop)
+}
+
+async fn save_with_etcdctl(cx: &Ctx, file: &str) -> Result<()> {
+    let container = json!({
+        "name": "etcdctl",
+        "image": format!("gcr.io/etcd-development/etcd:{}", cx.version),
+        "command": ["etcdctl", "--endpoints=http://shop-etcd:2379", "snapshot", "save", format!("/snapshots/{file}")],
+        "volumeMounts": [{ "name": "snapshots", "mountPath": "/snapshots" }],
+        "securityContext": { "allowPrivilegeEscalation": false, "capabilities": { "drop": ["ALL"] } },
+    });
+    let pod = json!({
+        "restartPolicy": "Never",
+        "securityContext": { "runAsNonRoot": true, "runAsUser": 1001, "fsGroup": 1001, "seccompProfile": { "type": "RuntimeDefault" } },
+        "containers": [container],
+        "volumes": [{ "name": "snapshots", "persistentVolumeClaim": { "claimName": "backups" } }],
+    });
+    let job = json!({ "apiVersion": "batch/v1", "kind": "Job", "metadata": { "name": "etcdctl" }, "spec": { "template": { "spec": pod } } });
+    cx.kubectl.apply(&job).await?;
+    let wait = "wait job/etcdctl --for=condition=Complete --timeout=60s";
+    cx.kubectl.run_line(wait).await.map(drop)
+}
