@@ -99,6 +99,9 @@ impl Executor {
             // other members.
             _ = self.ctx.launcher.send_end();
         }
+        if !matches!(removed, Err(Failure::Refused(_))) {
+            self.persist_commit(&url).await;
+        }
         let refused = removed.as_ref().is_err_and(Failure::is_unhealthy_cluster);
         member.observed.removal_refused_at = refused.then(|| self.ctx.now());
         record_outcome(member, removed)

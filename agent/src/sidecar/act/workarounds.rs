@@ -1,12 +1,18 @@
 //! The actions that work around defects of etcd.
 //!
-//! They are best effort: each writes its own log line, and neither appears in the metrics or in the seat's message.
+//! They are best effort: each writes its own log line, and none appears in the metrics or in the seat's message.
+
+use std::time::Duration;
 
 use muster_membership::timing::FRESHNESS;
 use muster_membership::{Identity, MemberId};
+use tokio::time::timeout;
 
 use super::Executor;
 use crate::sidecar::member::LocalMember;
+
+/// How long a removal waits for the entry that follows it.
+const ENTRY_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Executor {
     /// Stops a stalled learner. The core then starts it again from its data.
@@ -21,6 +27,19 @@ impl Executor {
         if self.ctx.launcher.send_end().is_ok() {
             // Wait for the exit, so that a final response cannot get the learner promoted.
             self.exits_within(FRESHNESS).await;
+        }
+    }
+
+    /// Makes the leader write a removal's commit to its WAL, which etcd does only with the next entry (`Save` in `wal.go`).
+    ///
+    /// A member that is killed before that restarts with the old voters in Raft. After the step from two members to one, it
+    /// would wait for ever for the vote of the removed one.
+    pub(super) async fn persist_commit(&self, leader_url: &str) {
+        if !matches!(
+            timeout(ENTRY_TIMEOUT, self.ctx.etcd.alarms(leader_url)).await,
+            Ok(Ok(()))
+        ) {
+            tracing::info!("the leader has not confirmed a Raft entry after the removal");
         }
     }
 

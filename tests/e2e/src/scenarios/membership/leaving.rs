@@ -24,6 +24,12 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
+        "last-member-killed",
+        "2→1 without any client, and the remaining etcd is killed: it elects itself again",
+        last_member_killed
+    ),
+    scenario!(
+        Hard,
         "removed-stays-out",
         "a removed seat whose pod lives on and restarts does not join again",
         removed_stays_out
@@ -69,6 +75,18 @@ async fn leader_leaves(cx: &Ctx) -> Result<()> {
         cluster.scale(3, By::Patch).await?;
     }
     Ok(())
+}
+
+/// Nothing writes after the removal, so only the agent can get its commit into the WAL.
+async fn last_member_killed(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    cluster.create(2).await?;
+    cluster.put_data("before").await?;
+    let before = cluster.scale(1, By::Patch).await?;
+    cx.fault(&format!("kill {} etcd", cluster.path(0))).await?;
+    let after = cluster.converged(1, secs(45)).await?;
+    ensure!(after == before, "{before:?} became {after:?}");
+    cluster.check_data("before").await
 }
 
 async fn removed_stays_out(cx: &Ctx) -> Result<()> {
