@@ -23,7 +23,10 @@ for commit in "${commits[@]}"; do
 	built=$(hack/earlier-images.sh "$commit")
 	scenarios=(skew-upgrade)
 	if grep -q etcd.etcd.io/cluster "$built/deploy/no-operator.yaml"; then scenarios+=(skew skew-mixed); fi
-	if grep -q 'continuous:' "$built/deploy/crd.yaml"; then scenarios+=(skew-data); fi
+	if grep -q 'continuous:' "$built/deploy/crd.yaml"; then
+		scenarios+=(skew-data)
+		grep -q 'revisionScale:' "$built/deploy/crd.yaml" || scenarios+=(skew-ignored)
+	fi
 	if [[ -d $built/deploy/etcd-chart ]]; then hack/helm.sh >/dev/null && scenarios+=(skew-chart); fi
 	say "$commit: ${scenarios[*]}"
 	MUSTER_EARLIER_RELEASE=$(<"$built/version")

@@ -3,6 +3,7 @@
 mod chart_release;
 mod etcd_versions;
 mod from_release;
+mod ignored_fields;
 mod minor_upgrades;
 mod pod_template;
 mod stored_formats;
@@ -18,4 +19,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     version_skew::SCENARIOS,
     from_release::SCENARIOS,
     stored_formats::SCENARIOS,
+    ignored_fields::SCENARIOS,
 ];
