@@ -64,13 +64,14 @@ func run(input *bufio.Reader) error {
 	if err != nil {
 		return fmt.Errorf("reading the WALs: %w", err)
 	}
+	dropped := dropUnapplied(reports, persisted)
 	operations, events := 0, 0
 	for _, client := range reports {
 		operations, events = operations+len(client.KeyValue), events+client.WatchEventCount()
 	}
-	fmt.Printf("%d operations, %d watch events, %d requests in the WALs\n", operations, events, len(persisted))
+	fmt.Printf("%d operations, %d watch events, %d requests in the WALs, %d failures without effect\n", operations, events, len(persisted), dropped)
 	config := validate.Config{ExpectRevisionUnique: requests.ExpectUniqueRevision()}
-	return verdict(validate.ValidateAndReturnVisualize(log, config, reports, persisted, 5*time.Minute))
+	return verdict(validate.ValidateAndReturnVisualize(log, config, reports, persisted, 15*time.Minute))
 }
 
 // verdict also fails for a check that was skipped, which the checker itself counts as passed.

@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/anishathalye/porcupine"
+	"go.etcd.io/etcd/tests/v3/robustness/model"
+	"go.etcd.io/etcd/tests/v3/robustness/report"
 	"go.etcd.io/etcd/tests/v3/robustness/validate"
 	"go.uber.org/zap"
 )
@@ -12,5 +15,20 @@ func TestARunWithoutWALsFails(t *testing.T) {
 	result := validate.ValidateAndReturnVisualize(zap.NewNop(), validate.Config{}, nil, nil, time.Minute)
 	if result.Error() != nil || verdict(result) == nil {
 		t.Fatalf("the checker says %v, and the verdict is %v", result.Error(), verdict(result))
+	}
+}
+
+func TestAFailedRequestStaysIfItMayHaveBeenApplied(t *testing.T) {
+	revoke := model.EtcdRequest{Type: model.LeaseRevoke, LeaseRevoke: &model.LeaseRevokeRequest{LeaseID: 7}}
+	for inWALs, expected := range map[int]int{2: 1, 3: 2} {
+		reports := []report.ClientReport{{KeyValue: []porcupine.Operation{
+			{Input: revoke, Output: model.MaybeEtcdResponse{Error: "timeout"}},
+			{Input: revoke, Output: model.MaybeEtcdResponse{}},
+			{Input: revoke, Output: model.MaybeEtcdResponse{Error: "etcdserver: requested lease not found"}},
+		}}}
+		dropUnapplied(reports, []model.EtcdRequest{revoke, revoke, revoke}[:inWALs])
+		if left := len(reports[0].KeyValue); left != expected {
+			t.Errorf("with %d in the WALs, %d operations are left", inWALs, left)
+		}
 	}
 }

@@ -43,15 +43,19 @@ func record(log *zap.Logger, endpoints []string, requests traffic.Traffic, wait 
 			Lg: log, Endpoints: service, MaxRevisionChan: lastRevision, ClientSet: clients,
 		})
 	}()
+	requesting, abort := context.WithCancel(ctx)
+	defer abort()
 	if err := errors.Join(
-		traffic.SimulateKeyValueTraffic(ctx, &running, &profile, endpoints, clients, requests, writes),
-		traffic.SimulateWatchTraffic(ctx, &running, &watches.Config, endpoints, clients, requests, watches),
-		traffic.SimulateCompactionTraffic(ctx, &running, &traffic.Compaction{Period: compactions.Period}, service, clients, requests, compactions),
+		traffic.SimulateKeyValueTraffic(requesting, &running, &profile, endpoints, clients, requests, writes),
+		traffic.SimulateWatchTraffic(requesting, &running, &watches.Config, endpoints, clients, requests, watches),
+		traffic.SimulateCompactionTraffic(requesting, &running, &traffic.Compaction{Period: compactions.Period}, service, clients, compacting{requests}, compactions),
 	); err != nil {
 		return nil, err
 	}
 	wait()
 	close(stop)
+	// Some reads have no deadline, and would wait for ever for a member that was scaled away.
+	time.AfterFunc(2*traffic.RequestTimeout, abort)
 	running.Wait()
 
 	// The checker needs a history that ends with a write that succeeded.
@@ -68,6 +72,26 @@ func record(log *zap.Logger, endpoints []string, requests traffic.Traffic, wait 
 	// A WAL records a commit only with the next entry.
 	_, flushed := put(client.NewSet(identity.NewIDProvider(), time.Now()), service)
 	return clients.Reports(), errors.Join(err, flushed)
+}
+
+// compacting replaces the checker's compactions, which panic if a lagging member reports a revision below the last compaction.
+type compacting struct{ traffic.Traffic }
+
+func (compacting) RunCompactLoop(ctx context.Context, c *client.RecordingClient, param traffic.RunCompactLoopParam) {
+	var last int64
+	for {
+		select {
+		case <-param.Finish:
+			return
+		case <-time.After(param.Period):
+		}
+		request, cancel := context.WithTimeout(ctx, traffic.RequestTimeout)
+		if status, err := c.Status(request, c.Endpoints()[0]); err == nil && status.Header.Revision > last {
+			last = status.Header.Revision
+			_, _ = c.Compact(request, last)
+		}
+		cancel()
+	}
 }
 
 func put(clients *client.ClientSet, endpoints []string) (revision int64, err error) {

@@ -159,12 +159,14 @@ async fn under_robustness(cx: &Ctx, schedule: &Schedule) -> Result<()> {
     cx.kubectl.apply(&manifest).await?;
     let first = cluster.converged(3, secs(300)).await?;
     let (checker, faults) = (robustness::start(&cluster, schedule.seed).await?, Faults::default());
+    let assisted = robustness::Assisted::default();
     let size = tokio::select! {
         size = play(&cluster, schedule, Instant::now(), &faults) => size?,
-        never = robustness::strike_leaders(&cluster, &faults) => never,
+        never = robustness::strike_leaders(&cluster, &faults, &assisted) => never,
     };
     settle(&cluster, &first, size, &faults).await?;
-    robustness::finish(&cluster, checker).await
+    robustness::finish(&cluster, checker).await?;
+    assisted.check(&cluster, change)
 }
 
 /// Undoes the faults, and waits until the same cluster is healthy.

@@ -1,13 +1,16 @@
 //! etcd's own robustness checker as the judge of a churn run (tests/robustness).
 
-use anyhow::Result;
+use std::cell::Cell;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
 use serde_json::json;
 
 use super::faults::Faults;
 use super::schedule::Action;
 use crate::cluster::Cluster;
 use crate::go_client::{Program, certificates, member_urls, service_url};
-use crate::wait::secs;
+use crate::wait::{secs, until_every};
 
 /// The etcd version and `spec.leaderChange` of a seed. Six seeds in a row have every combination.
 pub(super) fn setting(seed: u64) -> (&'static str, &'static str) {
@@ -38,20 +41,52 @@ pub(super) async fn finish(cluster: &Cluster<'_>, mut program: Program) -> Resul
     Ok(())
 }
 
+/// The leader changes in which an agent has logged its assistance.
+#[derive(Debug, Default)]
+pub(super) struct Assisted {
+    planned: Cell<u32>,
+    after_crash: Cell<u32>,
+}
+
+impl Assisted {
+    /// Checks that the run has tested its setting. An agent that always fell back to etcd's own way would pass the checker too.
+    pub(super) fn check(&self, cluster: &Cluster<'_>, setting: &str) -> Result<()> {
+        let (planned, after_crash) = (self.planned.get(), self.after_crash.get());
+        let counts = format!("{planned} planned leader changes and {after_crash} after a crash were assisted");
+        cluster.cx.note(&counts);
+        let is_on = setting == "Assisted";
+        ensure!((planned > 0) == is_on && (after_crash > 0) == is_on, "{counts}");
+        Ok(())
+    }
+}
+
 /// Kills the leader and deletes its pod in turn, without end, because the schedule's faults seldom hit it.
-pub(super) async fn strike_leaders<T>(cluster: &Cluster<'_>, faults: &Faults) -> T {
+pub(super) async fn strike_leaders<T>(cluster: &Cluster<'_>, faults: &Faults, assisted: &Assisted) -> T {
     let mut kills = false;
     loop {
-        tokio::time::sleep(secs(15)).await;
+        tokio::time::sleep(secs(12)).await;
         let Ok(seat) = cluster.leader().await else { continue };
-        let action = if kills {
-            Action::Kill(seat, "etcd")
-        } else {
-            Action::DeletePod(seat)
+        let (action, line, count) = match kills {
+            true => (
+                Action::Kill(seat, "etcd"),
+                "asked a follower to campaign",
+                &assisted.after_crash,
+            ),
+            false => (
+                Action::DeletePod(seat),
+                "asked the successor to campaign",
+                &assisted.planned,
+            ),
         };
         kills = !kills;
         if let Err(error) = faults.apply(cluster, &action, &mut (seat + 1)).await {
             cluster.cx.step(format!("{action}: {error:#}"));
         }
+        let command = format!("logs {} --container agent --since 10s", cluster.seat(seat));
+        let logged = until_every(line, secs(4), Duration::from_millis(700), async || {
+            ensure!(cluster.cx.kubectl.run_line(&command).await?.contains(line));
+            Ok(())
+        });
+        count.set(count.get() + u32::from(logged.await.is_ok()));
     }
 }
