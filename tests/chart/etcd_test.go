@@ -140,31 +140,35 @@ func TestEtcdChartKeepsEveryObjectAfterAHandover(t *testing.T) {
 
 func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 	for settings, expected := range map[string]string{
-		"auth.rbac.create=true":                                      "create secret generic shop-etcd-root",
-		"auth.rbac.allowNoneAuthentication=false":                    "set etcd.auth.rbac.create",
-		"auth.rbac.rootPassword=a":                                   "set etcd.auth.rbac.create=true",
-		password + " handOver=true":                                  "kubectl muster snapshot",
-		password + " agent.image.tag=0.2.0":                          "agent.image.tag=null",
-		bucket + " handOver=true":                                    "EtcdBackupSchedule",
-		bucket + " disasterRecovery.url=file:///tmp":                 "must begin with s3://",
-		bucket + " disasterRecovery.cronjob.snapshotHistoryLimit=0":  "1 or more",
-		bucket + " startFromSnapshot.enabled=true adoptVolumes=true": "different data",
-		bucket + " disasterRecovery.schedule=@daily":                 "has no value schedule",
-		"startFromSnapshot.enabled=true":                             "needs a store",
-		"auth.client.secureTransport=true":                           "set etcd.tls.mode",
-		"disasterRecovery.enabled=true":                              "needs a store",
-		"service.port=2479":                                          "set etcd.service.port=2379",
-		"image.repository=bitnamilegacy/etcd image.tag=latest":       "image.repository=etcd-development/etcd",
-		"image.tag=3.5.25-r1":                                        "image.tag=v3.6.16",
-		"image.tag=v3.4.30":                                          "from 3.5.11",
-		"extraEnvVars[0].name=ETCD_INITIAL_CLUSTER_STATE":            "the agent sets",
-		"extraEnvVars[0].name=ETCD_ROOT_PASSWORD":                    "no flag --root-password",
-		"etcdOptions={--force-new-cluster}":                          "the agent sets",
-		"replicaCount=10":                                            "replicaCount",
-		"tls.mode=Secrets":                                           "set etcd.tls.secretNames.",
-		"tls.issuerRef.name=ca":                                      "set etcd.tls.mode",
-		"sidecars[0].name=agent":                                     "Choose another name",
-		"extraVolumes[0].name=data":                                  "Choose another name",
+		"auth.rbac.create=true":                                                         "create secret generic shop-etcd-root",
+		"auth.rbac.allowNoneAuthentication=false":                                       "set etcd.auth.rbac.create",
+		"auth.rbac.rootPassword=a":                                                      "set etcd.auth.rbac.create=true",
+		password + " handOver=true":                                                     "kubectl muster snapshot",
+		password + " agent.image.tag=0.2.0":                                             "agent.image.tag=null",
+		bucket + " handOver=true":                                                       "EtcdBackupSchedule",
+		bucket + " disasterRecovery.url=file:///tmp":                                    "must begin with s3://",
+		bucket + " disasterRecovery.cronjob.snapshotHistoryLimit=0":                     "1 or more",
+		bucket + " startFromSnapshot.enabled=true adoptVolumes=true":                    "different data",
+		bucket + " disasterRecovery.schedule=@daily":                                    "has no value schedule",
+		bucket + " disasterRecovery.pvc.existingClaim=a":                                "both a url and a PVC",
+		bucket + " startFromSnapshot.enabled=true startFromSnapshot.latestOf=a":         "NAMESPACE/NAME",
+		bucket + " agent.image.repository=muster":                                       "where the backup image is",
+		password + strings.Repeat("a", 72):                                              "72 bytes",
+		"startFromSnapshot.enabled=true":                                                "needs a store",
+		"auth.client.secureTransport=true":                                              "set etcd.tls.mode",
+		"disasterRecovery.enabled=true":                                                 "needs a store",
+		"service.port=2479":                                                             "set etcd.service.port=2379",
+		"image.repository=bitnamilegacy/etcd image.tag=latest":                          "image.repository=etcd-development/etcd",
+		"image.tag=3.5.25-r1":                                                           "image.tag=v3.6.16",
+		"image.tag=v3.4.30":                                                             "from 3.5.11",
+		"extraEnvVars[0].name=ETCD_INITIAL_CLUSTER_STATE":                               "the agent sets",
+		"extraEnvVars[0].name=ETCD_ROOT_PASSWORD":                                       "no flag --root-password",
+		"etcdOptions={--force-new-cluster}":                                             "the agent sets",
+		"replicaCount=10":                                                               "replicaCount",
+		"tls.mode=Secrets":                                                              "set etcd.tls.secretNames.",
+		"tls.issuerRef.name=ca":                                                         "set etcd.tls.mode",
+		"sidecars[0].name=agent":                                                        "Choose another name",
+		"extraVolumes[0].name=data":                                                     "Choose another name",
 		"extraVolumeMounts[0].name=a extraVolumeMounts[0].mountPath=/var/lib/etcd/data": "Choose another mountPath",
 		"extraVolumeMounts[0].name=empty-dir":                                           "Add it to etcd.extraVolumes",
 		"nodeSelector=ssd":                                                              "must be a YAML map",
@@ -173,8 +177,15 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 		"fullnameOverride=" + strings.Repeat("a", 53):                                   "at most 52",
 		"adoptVolumes=true persistence.enabled=false":                                   "persistence.enabled=true",
 	} {
-		if output, err := subchart(t, strings.Fields(settings)...); err == nil || !strings.Contains(output, expected) {
+		output, err := subchart(t, strings.Fields(settings)...)
+		if err == nil || !strings.Contains(output, expected) {
 			t.Errorf("%s: %.500s", settings, output)
+		}
+		// Advice that ends in settings must work as it is printed.
+		if advice := captures(`(?m)^REFUSED: .* set etcd\.(\S+=\S+)$`, output); len(advice) > 0 {
+			if output, err := subchart(t, append(strings.Fields(settings), advice...)...); err != nil {
+				t.Errorf("%s with %s: %.500s", settings, advice, output)
+			}
 		}
 	}
 }
