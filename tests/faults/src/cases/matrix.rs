@@ -153,7 +153,7 @@ pub(crate) const QUICK: &[&str] = &[
     "replace-removed.lose",
     "hook-handed.kill-agent",
     "assist-campaign.kill-agent",
-    "crash-campaign.lose",
+    "crash-elect.kill-agent",
     "hook-removed.cut-api",
     "target-removed.stale-volume",
     "resume-ask.cut-peers",
