@@ -32,6 +32,8 @@ async fn cert_manager(cx: &Ctx) -> Result<()> {
         cx.kubectl.apply(&manifest).await?;
     }
     cluster.converged(1, secs(120)).await?;
+    let is_pkcs8 = secret(cx, "demo-client-tls").await?["tls.key"].starts_with(b"-----BEGIN PRIVATE KEY-----");
+    ensure!(is_pkcs8, "the client's key is not in PKCS#8, which jetcd needs");
     let writer = Writer::start(&cluster).await?;
     cluster.scale(3, By::Scale).await?;
     renewal(cx, &cluster).await?;
