@@ -8,6 +8,7 @@ pub(crate) mod contents;
 pub(crate) mod manifests;
 pub(crate) mod overwrites;
 pub(crate) mod plugin;
+pub(crate) mod replace;
 pub(crate) mod rollback;
 pub(crate) mod steps;
 pub(crate) mod tls;

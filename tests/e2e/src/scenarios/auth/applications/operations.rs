@@ -8,11 +8,12 @@ use futures::future::{join_all, try_join_all};
 use serde_json::json;
 
 use super::client::{App, user};
-use super::{create, patroni, scratch};
+use super::{create, scratch};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::replace::roll_out;
 use crate::scenarios::shared::steps::{back_up, condition, patch, reason, status};
 use crate::scenarios::shared::tls::secret;
 use crate::scenarios::shared::{rollback, users};
@@ -79,7 +80,7 @@ async fn walk(cx: &Ctx) -> Result<()> {
     .await?;
     run.during("3→5", cluster.scale(5, By::Patch)).await?;
     run.during("5→3", cluster.scale(3, By::Patch)).await?;
-    run.during("a rollout", patroni::roll_out(&cluster)).await?;
+    run.during("a rollout", roll_out(&cluster, 0)).await?;
     run.during("a replacement", async {
         let follower = (cluster.leader().await? + 1) % 3;
         Plugin::new(cx)?.tell(&format!("replace demo {follower} --yes")).await?;

@@ -13,8 +13,9 @@ use crate::agent;
 use crate::cluster::{By, Cluster, service_host};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::replace::roll_out;
 use crate::scenarios::shared::tls::secret;
-use crate::wait::{secs, until, until_every};
+use crate::wait::{secs, until};
 
 pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
@@ -64,7 +65,7 @@ async fn patroni(cx: &Ctx) -> Result<()> {
     for size in [5, 3] {
         cluster.scale(size, By::Scale).await?;
     }
-    roll_out(&cluster).await?;
+    roll_out(&cluster, 0).await?;
 
     cx.step("Patroni still renews its lease, and has the same leader key and primary");
     lease_is_renewed(&cluster, before.lease).await?;
@@ -155,22 +156,6 @@ async fn renew(cluster: &Cluster<'_>, manifest: &mut Value, folder: &Path) -> Re
     let now = mount(cluster, "patroni", &folder.join("etcd")).await?;
     ensure!(now["password"] == before[0]["password"], "the password has changed");
     Ok(())
-}
-
-pub(super) async fn roll_out(cluster: &Cluster<'_>) -> Result<()> {
-    cluster.cx.step("kubectl patch: other etcd options");
-    let before = cluster.uids().await?;
-    let patch = r#"{"spec":{"etcdOptions":["--heartbeat-interval=110"]}}"#;
-    let patch = ["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", patch];
-    cluster.cx.kubectl.run(&patch).await?;
-    until_every("every pod to be replaced", secs(180), secs(1), async || {
-        let now = cluster.uids().await?;
-        let old = before.iter().find(|(name, uid)| now.get(*name) == Some(*uid));
-        ensure!(old.is_none(), "not yet {old:?}");
-        Ok(())
-    })
-    .await?;
-    cluster.converged(3, secs(60)).await.map(drop)
 }
 
 /// Waits until the lease's remaining time goes up twice. A new etcd leader extends it, too, but only once.

@@ -1,14 +1,13 @@
 //! Failed and slow writes during each planned operation, and the promise of docs/integrations/clients.md.
 
-use std::collections::BTreeMap;
-
 use anyhow::{Result, ensure};
 
 use super::steady::{Group, Load, Report, Request};
-use crate::cluster::{By, Cluster};
+use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::go_client::{manifest, member_urls, service_url};
-use crate::wait::{secs, until};
+use crate::scenarios::shared::replace::{replace_pod, roll_out};
+use crate::wait::secs;
 
 /// A write's deadline in seconds: longer than etcd's own, so that the errors are etcd's.
 const TIMEOUT: u32 = 10;
@@ -48,37 +47,6 @@ pub(super) async fn walk(cx: &Ctx) -> Result<()> {
     // The leader's pod is replaced too, so a count of 0 would be a counting error.
     ensure!(transfers == 1, "the roll-out had {transfers} leader changes");
     Ok(())
-}
-
-/// Deletes a pod, and waits until the cluster is healthy again.
-pub(super) async fn replace_pod(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
-    let (pod, mut old) = (cluster.seat(seat), cluster.uids().await?);
-    old.retain(|name, _| *name == pod);
-    replace(cluster, &old, &format!("delete pod {pod} --wait=false")).await
-}
-
-/// Replaces all pods. Each rollout needs another `round`.
-pub(super) async fn roll_out(cluster: &Cluster<'_>, round: u32) -> Result<()> {
-    let patch = serde_json::json!({ "spec": { "etcdOptions": [format!("--max-txn-ops={}", 256 + round)] } });
-    let line = format!("patch etcdcluster {} --type=merge -p {patch}", cluster.name());
-    replace(cluster, &cluster.uids().await?, &line).await
-}
-
-/// Runs kubectl, and waits until the pods with these UIDs are replaced and the cluster is healthy.
-async fn replace(cluster: &Cluster<'_>, old: &BTreeMap<String, String>, kubectl: &str) -> Result<()> {
-    let size = cluster.uids().await?.len().try_into()?;
-    cluster.cx.step(format!("kubectl {kubectl}"));
-    cluster.cx.kubectl.run_line(kubectl).await?;
-    until("the pods to be replaced", secs(180), async || {
-        let now = cluster.uids().await?;
-        let left = old
-            .iter()
-            .find(|(name, uid)| now.get(*name).is_none_or(|it| it == *uid));
-        ensure!(left.is_none(), "not yet {left:?}");
-        Ok(())
-    })
-    .await?;
-    cluster.converged(size, secs(60)).await.map(drop)
 }
 
 /// Notes what the clients noticed of an operation, and of the two seconds after it.

@@ -1,0 +1,39 @@
+//! Replaces one pod or all of them, and waits until the cluster is healthy again.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Result, ensure};
+
+use crate::cluster::Cluster;
+use crate::wait::{secs, until};
+
+/// Deletes a pod, and waits until the cluster is healthy again.
+pub(crate) async fn replace_pod(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+    let (pod, mut old) = (cluster.seat(seat), cluster.uids().await?);
+    old.retain(|name, _| *name == pod);
+    replace(cluster, &old, &format!("delete pod {pod} --wait=false")).await
+}
+
+/// Replaces all pods. Each rollout needs another `round`.
+pub(crate) async fn roll_out(cluster: &Cluster<'_>, round: u32) -> Result<()> {
+    let patch = serde_json::json!({ "spec": { "etcdOptions": [format!("--max-txn-ops={}", 256 + round)] } });
+    let line = format!("patch etcdcluster {} --type=merge -p {patch}", cluster.name());
+    replace(cluster, &cluster.uids().await?, &line).await
+}
+
+/// Runs kubectl, and waits until the pods with these UIDs are replaced and the cluster is healthy.
+async fn replace(cluster: &Cluster<'_>, old: &BTreeMap<String, String>, kubectl: &str) -> Result<()> {
+    let size = cluster.uids().await?.len().try_into()?;
+    cluster.cx.step(format!("kubectl {kubectl}"));
+    cluster.cx.kubectl.run_line(kubectl).await?;
+    until("the pods to be replaced", secs(180), async || {
+        let now = cluster.uids().await?;
+        let left = old
+            .iter()
+            .find(|(name, uid)| now.get(*name).is_none_or(|it| it == *uid));
+        ensure!(left.is_none(), "not yet {left:?}");
+        Ok(())
+    })
+    .await?;
+    cluster.converged(size, secs(60)).await.map(drop)
+}
