@@ -361,7 +361,7 @@ bench: ## measure each step of scaling, compared with the same pods without Must
 
 .PHONY: bench-docs bench-readme
 bench-readme: bench-docs
-bench-docs: ## write the times of the last `make bench` into docs/reference/performance.md
+bench-docs: ## draw the times of the last `make bench`, for docs/reference/performance.md
 	@$(call program,muster-e2e)
 	@$(e2e) bench-readme
 

@@ -36,7 +36,7 @@ enum Command {
     Run(Run),
     /// Measure the steps of scaling, beside the same pods without Muster.
     Bench(bench::Plan),
-    /// Write the times of a benchmark into docs/reference/performance.md.
+    /// Draw the times of a benchmark, for docs/reference/performance.md.
     BenchReadme {
         /// The results.
         #[arg(default_value = bench::RESULTS)]
@@ -100,7 +100,7 @@ pub(crate) async fn run() -> Result<ExitCode> {
     };
     let bed = if guest.is_some() { Bed::absent() } else { Bed::find()? };
     if let Command::BenchReadme { results } = command {
-        bench::write_readme(bed.root(), &results)?;
+        bench::write_chart(bed.root(), &results)?;
         return Ok(ExitCode::SUCCESS);
     }
     if guest.is_none() && !Bed::inside() {

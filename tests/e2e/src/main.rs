@@ -42,6 +42,7 @@ mod sampler;
 mod scenario;
 mod scenarios;
 mod selection;
+mod svg;
 mod world;
 mod writer;
 

@@ -1,5 +1,6 @@
 //! The benchmark: the time of each step, compared with the same pods without Muster, and the cost of an idle cluster.
 
+mod chart;
 mod report;
 mod rest;
 mod steps;
@@ -21,10 +22,8 @@ pub(crate) use report::Subject;
 
 /// The file with the results of a run, in the repository.
 pub(crate) const RESULTS: &str = "out/bench.json";
-/// The page with the table of times.
-const PAGE: &str = "docs/reference/performance.md";
-/// The line before that table.
-const TABLE: &str = "<!-- make bench-readme -->";
+/// The chart of the performance page.
+const CHART: &str = "docs/images/scaling-times.svg";
 
 /// The plan of a benchmark.
 #[derive(Debug, clap::Args)]
@@ -73,17 +72,11 @@ pub(crate) async fn run(world: World, plan: &Plan) -> Result<()> {
     Ok(())
 }
 
-/// Writes the times in these results into the table of the performance page.
-pub(crate) fn write_readme(root: &Path, results: &Path) -> Result<()> {
-    let read = |file: &Path| std::fs::read_to_string(root.join(file)).with_context(|| file.display().to_string());
-    let results = Results::read(&serde_json::from_str(&read(results)?)?)?;
-    let readme = read(Path::new(PAGE))?;
-    let (before, rest) = readme
-        .split_once(TABLE)
-        .context("the page has no place for the table")?;
-    let (_, after) = rest.split_once("\n\n").context("the table has no end")?;
-    let text = format!("{before}{TABLE}\n{}\n{after}", results.readme());
-    std::fs::write(root.join(PAGE), text).context(PAGE)
+/// Draws the chart of the performance page from these results.
+pub(crate) fn write_chart(root: &Path, results: &Path) -> Result<()> {
+    let json = std::fs::read_to_string(root.join(results)).with_context(|| results.display().to_string())?;
+    let chart = Results::read(&serde_json::from_str(&json)?)?.chart()?;
+    std::fs::write(root.join(CHART), chart).context(CHART)
 }
 
 async fn measure(world: &Rc<World>, plan: &Plan, results: &mut Results) -> Result<()> {

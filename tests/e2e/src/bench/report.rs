@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result};
 use muster_test_support::meter::Cost;
 use serde_json::{Value, json};
 
+use super::chart::{Row, draw};
 use super::rest::Rest;
 use super::steps::{CHART, REPLACE, REPLACE_WATCHED};
 
@@ -45,6 +46,20 @@ const STEPS: [(&str, Option<&str>); 15] = [
     ("3→1, pods gone", None),
     (REPLACE, Some(REPLACE)),
     (REPLACE_WATCHED, Some(REPLACE_WATCHED)),
+];
+
+/// The steps in the chart, with their labels.
+const CHARTED: [(&str, &str); 10] = [
+    ("create 1", "Create 1 member"),
+    ("create 3", "Create 3 members"),
+    (CHART, "Create 3 members with the etcd chart"),
+    ("1→3", "Scale from 1 to 3"),
+    ("3→5", "Scale from 3 to 5"),
+    ("1→5", "Scale from 1 to 5"),
+    ("5→3", "Scale from 5 to 3"),
+    ("3→1", "Scale from 3 to 1"),
+    (REPLACE, "Replace a follower's pod"),
+    (REPLACE_WATCHED, "Replace a follower's pod that has a watch"),
 ];
 
 type Key = (Subject, String, String, String);
@@ -111,29 +126,20 @@ impl Results {
         text
     }
 
-    /// The table of the performance page: a column for each version.
-    pub(super) fn readme(&self) -> String {
-        let columns: Vec<_> = self.columns().into_iter().filter(|(_, dns)| *dns == "modern").collect();
-        let line = |first: &str, cells: Vec<String>| format!("| {first} | {} |\n", cells.join(" | "));
-        let headings = columns
-            .iter()
-            .map(|(etcd, _)| format!("etcd {}", etcd.trim_start_matches('v')));
-        let mut text = line("", headings.collect()).replacen("|  |", "| |", 1);
-        text.push_str(&format!("|---|{}\n", "--:|".repeat(columns.len())));
-        let cells = |cell: &dyn Fn(&str, &str) -> String| columns.iter().map(|(etcd, dns)| cell(etcd, dns)).collect();
-        let seconds = |subject, dns: &str, etcd: &str, step: &str| {
-            let median = self.median(subject, dns, etcd, step);
-            median.map_or_else(none, |seconds| format!("{seconds:.1}"))
-        };
-        for step in ["create 1", "create 3", "create 5", REPLACE, REPLACE_WATCHED] {
-            let floor = |etcd: &str, dns: &str| seconds(Subject::Floor, dns, etcd, step);
-            text.push_str(&line(&format!("floor: {step}"), cells(&floor)));
-        }
-        for (step, _) in STEPS {
-            let taken = |etcd: &str, dns: &str| seconds(Subject::Muster, dns, etcd, step);
-            text.push_str(&line(step, cells(&taken)));
-        }
-        text
+    /// The chart of the performance page, for the oldest etcd version that was measured.
+    pub(super) fn chart(&self) -> Result<String> {
+        let column = self.columns().into_iter().find(|(_, dns)| *dns == "modern");
+        let (etcd, dns) = column.context("nothing was measured with the default DNS")?;
+        let rows = CHARTED.iter().filter_map(|(step, label)| {
+            let floor = STEPS.iter().find(|(name, _)| name == step)?.1;
+            Some(Row {
+                label,
+                muster: self.median(Subject::Muster, dns, etcd, step)?,
+                floor: floor.and_then(|floor| self.median(Subject::Floor, dns, etcd, floor)),
+            })
+        });
+        let title = format!("Seconds for each step, with etcd {}", etcd.trim_start_matches('v'));
+        Ok(draw(&title, &Vec::from_iter(rows)))
     }
 
     fn columns(&self) -> BTreeSet<(&str, &str)> {
@@ -291,11 +297,17 @@ mod tests {
     }
 
     #[test]
-    fn the_table_of_readme_is_made_from_what_a_run_wrote() {
-        let read = Results::read(&results().json()).unwrap();
-        let table = read.readme();
-        assert!(table.starts_with("| | etcd 1 |\n|---|--:|\n"), "{table}");
-        assert!(table.contains("| floor: create 3 | 6.0 |\n"), "{table}");
-        assert!(table.contains("| create 3 | 9.0 |\n"), "{table}");
+    fn the_chart_is_drawn_from_what_a_run_wrote() {
+        let chart = Results::read(&results().json()).unwrap().chart().unwrap();
+        for part in [
+            ">Create 3 members<",
+            ">9.0 s<",
+            ">6.0 s<",
+            r#"width="370.0""#,
+            r#"width="246.7""#,
+        ] {
+            assert!(chart.contains(part), "{part} is not in {chart}");
+        }
+        assert!(!chart.contains("Scale from"), "{chart}");
     }
 }

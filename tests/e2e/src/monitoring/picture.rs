@@ -3,32 +3,7 @@
 use std::fmt::Write as _;
 
 use super::scale::{Scale, in_words};
-
-const HEAD: &str = r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 WIDTH HEIGHT" width="WIDTH" height="HEIGHT" role="img"
-  aria-labelledby="title" font-family="system-ui, 'Segoe UI', Helvetica, Arial, sans-serif" font-size="13">
-  <title id="title">TITLE</title>
-  <style>
-    .page { fill: #ffffff; stroke: #d0d7de }
-    .box { fill: #f6f8fa; stroke: #d0d7de }
-    .grid { stroke: #d0d7de }
-    text { fill: #1f2328 }
-    .small { font-size: 12px; fill: #57606a }
-    .name { font-weight: 600 }
-    .number { font-size: 21px; font-weight: 600 }
-    .end { text-anchor: end }
-    .middle { text-anchor: middle }
-    .line { fill: none; stroke-width: 1.8; stroke-linejoin: round }
-    .c0 { stroke: #0969da } .c1 { stroke: #bc4c00 } .c2 { stroke: #1a7f37 } .c3 { stroke: #8250df } .c4 { stroke: #bf3989 }
-    @media (prefers-color-scheme: dark) {
-      .page { fill: #0d1117; stroke: #30363d }
-      .box { fill: #161b22; stroke: #30363d }
-      .grid { stroke: #30363d }
-      text { fill: #e6edf3 }
-      .small { fill: #9da7b3 }
-      .c0 { stroke: #58a6ff } .c1 { stroke: #f0883e } .c2 { stroke: #3fb950 } .c3 { stroke: #bc8cff } .c4 { stroke: #f778ba }
-    }
-  </style>
-"#;
+use crate::svg::{page, rectangle, text};
 
 /// Colours, which is how many lines a chart has at most.
 const COLOURS: usize = 5;
@@ -54,11 +29,7 @@ pub(crate) struct Chart {
 pub(crate) fn draw(title: &str, numbers: &[(String, String)], charts: &[Chart], seconds: f64, gap: f64) -> String {
     let rows = charts.len().div_ceil(2) as f64;
     let height = MARGIN + NUMBERS_HEIGHT + rows * (CHART_HEIGHT + MARGIN) + MARGIN;
-    let mut svg = HEAD
-        .replace("WIDTH", &WIDTH.to_string())
-        .replace("HEIGHT", &height.to_string())
-        .replace("TITLE", &escaped(title));
-    rectangle(&mut svg, "page", [0.5, 0.5, WIDTH - 1.0, height - 1.0]);
+    let mut svg = page(title, WIDTH, height);
     let width = (WIDTH - MARGIN) / numbers.len().max(1) as f64 - MARGIN;
     for (column, (name, number)) in numbers.iter().enumerate() {
         let x = MARGIN + column as f64 * (width + MARGIN);
@@ -138,20 +109,4 @@ impl Chart {
             name_at.0 += room;
         }
     }
-}
-
-fn rectangle(svg: &mut String, class: &str, [x, y, width, height]: [f64; 4]) {
-    _ = writeln!(
-        svg,
-        r#"  <rect class="{class}" x="{x}" y="{y}" width="{width:.1}" height="{height}" rx="6"/>"#
-    );
-}
-
-fn text(svg: &mut String, class: &str, x: f64, y: f64, words: &str) {
-    let words = escaped(words);
-    _ = writeln!(svg, r#"  <text class="{class}" x="{x:.1}" y="{y:.1}">{words}</text>"#);
-}
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
 }
