@@ -73,6 +73,10 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
         let why = format!("caught up; waiting for {seat} to be added first, which this promotion would delay");
         return Err(wait(Reason::AwaitingMembers, why).reading(again));
     }
+    if !list.members.get(&me).is_some_and(|listed| listed.started()) {
+        let why = "caught up; waiting for etcd to publish this member's name";
+        return Err(wait(Reason::CatchingUp, why).reading(again));
+    }
     quorum::may_promote(list, &observed.live(cluster, now), me).map_err(|why| {
         let why = format!("caught up, but cannot be promoted yet: {why}");
         wait(Reason::QuorumAtRisk, why).reading(again)
