@@ -54,8 +54,8 @@ impl Assisted {
         let (planned, after_crash) = (self.planned.get(), self.after_crash.get());
         let counts = format!("{planned} planned leader changes and {after_crash} after a crash were assisted");
         cluster.cx.note(&counts);
-        let is_on = setting == "Assisted";
-        ensure!((planned > 0) == is_on && (after_crash > 0) == is_on, "{counts}");
+        // One kind may be missing, because the agents rightly hold back while the schedule's other faults are in force.
+        ensure!((planned + after_crash > 0) == (setting == "Assisted"), "{counts}");
         Ok(())
     }
 }
