@@ -1,5 +1,5 @@
 //! The cost of a backup of 2 GB, compared with `etcdctl snapshot save` to the same disk. No time is asserted:
-//! docs/reference/performance.md has the results.
+//! tests/BENCHMARKS.md has the method.
 
 use std::cell::{Cell, RefCell};
 use std::fmt;

@@ -1,4 +1,4 @@
-//! The figures of continuous backup. Verdicts are printed and not asserted: docs/reference/performance.md has the method.
+//! The figures of continuous backup. Verdicts are printed and not asserted: tests/BENCHMARKS.md has the method.
 //!
 //! Only the loss needs Kubernetes. For the others, tests/client-load runs etcd and the image's `muster-backup` by itself.
 

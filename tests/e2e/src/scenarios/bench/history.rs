@@ -1,5 +1,5 @@
 //! What early compaction costs, beside a plain StatefulSet with room to spare. No write may be refused, and the archive may
-//! have no gap. The ratios are printed and not asserted: docs/reference/performance.md has the method.
+//! have no gap. The ratios are printed and not asserted: tests/BENCHMARKS.md has the method.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! Benchmarks. docs/reference/performance.md has their methods and results.
+//! Benchmarks. docs/reference/performance.md and tests/BENCHMARKS.md describe them.
 
 mod backup_times;
 mod client_load;

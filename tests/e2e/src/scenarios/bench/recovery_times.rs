@@ -1,5 +1,5 @@
 //! The time that a cluster of three needs after each fault: until it accepts writes, and until it is healthy. No time is
-//! asserted: docs/reference/performance.md has the results.
+//! asserted: tests/BENCHMARKS.md has the method.
 
 use std::time::{Duration, Instant};
 

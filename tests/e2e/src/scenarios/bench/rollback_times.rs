@@ -1,5 +1,5 @@
 //! How long writes stop in a rollback, beside a restart of all members with the same data. The verdict is printed and not
-//! asserted: docs/reference/performance.md has the method.
+//! asserted: tests/BENCHMARKS.md has the method.
 
 use std::time::Duration;
 
