@@ -3,13 +3,12 @@
 //! etcd would wait 7 s for those streams, which their clients never close. A fixed shorter time would not do: etcd stops its
 //! listeners one after the other, so one can keep taking requests while a watch holds up another.
 
-use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use muster_api::protocol::names::{CLIENT_PORT, METRICS_PORT};
-use tokio::net::TcpStream;
 use tokio::time::sleep;
 
+use crate::net::address::until_closed;
 use crate::net::pod_metrics::MetricsPage;
 
 /// The time without a request after which all clients have moved, and the last response has been sent.
@@ -24,9 +23,7 @@ pub(super) async fn finished() {
     // A watch through the JSON gateway can hold up `httpPort`. gRPC clients have then not been told to move, and a gap between
     // their requests proves nothing.
     sleep(PORT_INTERVAL).await;
-    while TcpStream::connect((Ipv4Addr::LOCALHOST, CLIENT_PORT)).await.is_ok() {
-        sleep(PORT_INTERVAL).await;
-    }
+    until_closed(&format!("127.0.0.1:{CLIENT_PORT}"), PORT_INTERVAL).await;
     let etcd = format!("127.0.0.1:{METRICS_PORT}");
     let mut before = None;
     loop {

@@ -1,5 +1,6 @@
 //! HTTP requests to etcd and to other agents, and the backoff and the counters of all requests.
 
+pub(crate) mod address;
 pub(crate) mod backoff;
 pub(crate) mod http_get;
 pub(crate) mod pod_metrics;

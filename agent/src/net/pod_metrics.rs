@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use muster_http::StatusCode;
 
+use crate::net::address::host_of;
 use crate::net::http_get::http_get;
 
 /// The revision of the last compaction; -1 before the first.
@@ -33,9 +34,7 @@ impl MetricsPage {
     /// # Errors
     /// The request fails.
     pub(crate) async fn read(url: &str, port: u16, within: Duration) -> Result<Self> {
-        let host = url.split_once("://").and_then(|(_, rest)| rest.rsplit_once(':'));
-        let (host, _) = host.with_context(|| format!("{url} has no port"))?;
-        Self::at(&format!("{host}:{port}"), within).await
+        Self::at(&format!("{}:{port}", host_of(url)?), within).await
     }
 
     /// Scrapes this host and port.

@@ -1,6 +1,5 @@
 //! Starts an election as soon as the local etcd has exited as the leader, if leader changes are assisted.
 
-use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,12 +8,12 @@ use futures::future::join_all;
 use muster_api::crd::leader_change::LeaderChange;
 use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::{Identity, leader_change};
-use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::task::Task;
 use crate::etcd::PeerPort;
+use crate::net::address::until_closed;
 use crate::sidecar::context::Context;
 use crate::sidecar::leadership::{read_member, stage};
 use crate::sidecar::member::MemberView;
@@ -91,13 +90,7 @@ async fn track_followers(ctx: &Context, leader: Identity, urls: &mut Vec<String>
 
 async fn elect(ctx: &Context, leader: Identity, urls: &[String]) -> Result<()> {
     // A launcher that was killed with its container reports nothing, so the proof of the exit is a closed port.
-    let port = ctx.local_host(METRICS_PORT);
-    while !TcpStream::connect(&port)
-        .await
-        .is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused)
-    {
-        sleep(PORT_INTERVAL).await;
-    }
+    until_closed(&ctx.local_host(METRICS_PORT), PORT_INTERVAL).await;
     let reads = urls
         .iter()
         .map(|url| timeout(FOLLOWER_TIMEOUT, read_member(ctx, url, |it| it.has_applied(0))));

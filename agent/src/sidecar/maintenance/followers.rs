@@ -6,17 +6,17 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use futures::future::join_all;
 use muster_api::crd::status::SeatPhase;
-use muster_api::protocol::names::{AGENT_PORT, REPORT_PORT};
 use muster_api::protocol::status_report::{DiskReport, StatusReport};
 use muster_membership::transferee::{self, Transferee};
 use muster_membership::{ClusterId, EtcdStatus, Identity};
 
 use crate::etcd::{Failure, ListedMember};
+use crate::net::address::host_of;
 use crate::net::secure_get::ConnectionPool;
 use crate::pod::config::Config;
 use crate::sidecar::context::Context;
 use crate::sidecar::leadership::Transfer;
-use crate::sidecar::observe::read_report;
+use crate::sidecar::observe::{read_report, report_port};
 
 /// The timeout for the local member's Status, which waits for its disk.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(5);
@@ -124,15 +124,9 @@ impl Followers {
 /// # Errors
 /// The request fails, or another member's agent responds.
 pub(super) async fn report_of(config: &Config, url: &str, identity: Identity) -> anyhow::Result<StatusReport> {
-    let address = url.split_once("://").and_then(|(_, rest)| rest.rsplit_once(':'));
-    let (host, _) = address.with_context(|| format!("{url} has no port"))?;
+    let host = host_of(url)?;
     let report = read_report(&ConnectionPool::default(), config, host, PEER_TIMEOUT).await;
-    let port = if config.certificates.are_used() {
-        REPORT_PORT
-    } else {
-        AGENT_PORT
-    };
-    let report = report.with_context(|| format!("{host}:{port}"))?;
+    let report = report.with_context(|| format!("{host}:{}", report_port(config)))?;
     let is_its = report.member_id.is_some_and(|id| id.0 == identity.member.0)
         && report.cluster_id.is_some_and(|id| id.0 == identity.cluster.0);
     ensure!(is_its, "the agent at {host} reports another member");

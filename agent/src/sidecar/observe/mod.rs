@@ -27,7 +27,7 @@ use tokio::sync::watch;
 use self::failed_starts::reset_failed_starts;
 use self::old_limits::OldLimits;
 use self::old_users::OldUsers;
-pub(super) use self::peers::read_report;
+pub(super) use self::peers::{read_report, report_port};
 use self::read::{merge_reading, read_if};
 pub(super) use self::unread::refusal;
 use super::context::Context;

@@ -126,10 +126,7 @@ impl Observer {
     ) -> Vec<(String, String)> {
         let at = |port: u16| format!("{} at {}:{port}", self.ctx.names.pod(seat.0), address.host);
         let etcd = etcd.filter(|_| !report.as_ref().is_ok_and(|report| report.member_id.is_none()));
-        let port = match self.ctx.config.certificates.transport() {
-            Transport::Tls => REPORT_PORT,
-            Transport::Plain | Transport::Both => AGENT_PORT,
-        };
+        let port = report_port(&self.ctx.config);
         let agent = report
             .as_ref()
             .err()
@@ -210,6 +207,14 @@ pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl I
 /// respond may permit an action.
 fn starts_as_learner(report: &StatusReport) -> bool {
     report.phase == SeatPhase::Joining && report.join_attempts > 0
+}
+
+/// The port that an error of [`read_report`] is about. If both ports fail, it returns the error of the plain one.
+pub(crate) fn report_port(config: &Config) -> u16 {
+    match config.certificates.transport() {
+        Transport::Tls => REPORT_PORT,
+        Transport::Plain | Transport::Both => AGENT_PORT,
+    }
 }
 
 /// Reads the report of the agent at `host`, without checking which agent that is.
