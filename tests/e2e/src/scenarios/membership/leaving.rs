@@ -27,7 +27,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "last-member-killed",
         "2→1 without any client, and the remaining etcd is killed: it elects itself again",
         last_member_killed
-    ),
+    )
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "removed-stays-out",

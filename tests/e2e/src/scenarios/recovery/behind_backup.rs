@@ -9,7 +9,7 @@ use crate::scenarios::shared::contents::Contents;
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps;
 use crate::scenarios::shared::volumes::delete_volumes;
-use crate::wait::{secs, until};
+use crate::wait::secs;
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
@@ -29,14 +29,7 @@ async fn archive_has_more(cx: &Ctx) -> Result<()> {
     let end = Contents::of(&demo, 0).await?;
     let timeline = end.stored_in(&archive).await?;
     delete_volumes(&demo, &[0, 1]).await?;
-    steps::without_quorum(&demo, 2).await?;
-    // Until the lost members' reports are out of date, the plugin would refuse for their quorum.
-    until("the condition QuorumLost", secs(120), async || {
-        let status = steps::status(&demo).await?;
-        ensure!(steps::condition(&status, "QuorumLost")["status"] == "True", "{status}");
-        Ok(())
-    })
-    .await?;
+    steps::awaits_recovery(&demo, 2).await?;
 
     let refused = plugin.run("recover demo --from 2 --yes").await?;
     let said = String::from_utf8_lossy(&refused.stderr);

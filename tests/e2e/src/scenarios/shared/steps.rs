@@ -176,6 +176,17 @@ pub(crate) async fn without_quorum(cluster: &Cluster<'_>, seat: u32) -> Result<(
     .await
 }
 
+/// Waits until a recovery from `survivor` can be ordered. The plugin refuses until the lost members' reports are out of date.
+pub(crate) async fn awaits_recovery(cluster: &Cluster<'_>, survivor: u32) -> Result<()> {
+    without_quorum(cluster, survivor).await?;
+    until("the condition QuorumLost", secs(120), async || {
+        let status = status(cluster).await?;
+        ensure!(condition(&status, "QuorumLost")["status"] == "True", "{status}");
+        Ok(())
+    })
+    .await
+}
+
 /// The current revision of a cluster.
 pub(crate) async fn revision(cluster: &Cluster<'_>) -> Result<i64> {
     let address = cluster.address(0).await?;

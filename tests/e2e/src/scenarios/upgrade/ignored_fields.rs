@@ -40,7 +40,7 @@ async fn refused_until_updated(cx: &Ctx) -> Result<()> {
     steps::unchanged(&demo, &before).await?;
 
     delete_volumes(&demo, &[0, 1]).await?;
-    awaits_recovery(&demo).await?;
+    steps::awaits_recovery(&demo, 2).await?;
     refuses(&demo, &plugin, "recover demo --from 2 --yes").await?;
 
     patch(&demo, &json!({ "agent": { "update": "Rolling" } })).await?;
@@ -50,7 +50,7 @@ async fn refused_until_updated(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await?;
-    awaits_recovery(&demo).await?;
+    steps::awaits_recovery(&demo, 2).await?;
     cx.watch.replaced(demo.name());
     plugin.tell("recover demo --from 2 --yes").await?;
     steps::ready(&demo, 3).await?;
@@ -69,14 +69,4 @@ async fn refuses(demo: &Cluster<'_>, plugin: &Plugin<'_>, line: &str) -> Result<
     ensure!(output.status.code() == Some(1) && explains, "{said}");
     ensure!(demo.birth().await? == record, "the birth record has changed");
     Ok(())
-}
-
-async fn awaits_recovery(demo: &Cluster<'_>) -> Result<()> {
-    steps::without_quorum(demo, 2).await?;
-    until("the condition QuorumLost", secs(120), async || {
-        let status = steps::status(demo).await?;
-        ensure!(steps::condition(&status, "QuorumLost")["status"] == "True", "{status}");
-        Ok(())
-    })
-    .await
 }
