@@ -1,6 +1,7 @@
 // Command cert-manager runs cert-manager's controllers for Certificates and
 // for issuers of the types CA and SelfSigned. Its project builds the complete
-// program from a module that no registry has; the bed needs no more than these.
+// program from a module that no registry has; the test cluster needs
+// no more than these.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Command coredns is CoreDNS with the plugins that the bed's Corefile names
-// and no others: the full set pulls in several cloud vendors' libraries.
+// Command coredns is CoreDNS with the plugins that the test cluster's Corefile
+// names. The full set would pull in several cloud vendors' libraries.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Command kube-router enforces the NetworkPolicies of one node. Of kube-router
-// the bed needs only this part: it has routes and Services already.
+// Command kube-router enforces the NetworkPolicies of one node. The test cluster
+// needs only this part of kube-router, because it already has routes and Services.
 package main
 
 import (

@@ -1,6 +1,6 @@
 // Command provisioner makes PersistentVolumes of type `local` on demand: one
 // directory or loop device per volume, under BASE/NODE/volumes. It also stands
-// for the resizer of a storage driver. The bed's nodes share one file
+// in for a storage driver's resizer. The test cluster's nodes share one file
 // system, so a single process outside the nodes serves all of them.
 //
 // Local volumes rather than hostPath ones, because the kubelet applies a pod's
@@ -54,7 +54,7 @@ func (d directories) Provision(_ context.Context, o controller.ProvisionOptions)
 		return nil, controller.ProvisioningNoChange, err
 	}
 	onThatNode := core.NodeSelectorRequirement{
-		// On this bed a node's hostname label is its name.
+		// In the test cluster, a node's hostname label is its name.
 		Key: core.LabelHostname, Operator: core.NodeSelectorOpIn, Values: []string{o.SelectedNodeName},
 	}
 	if o.StorageClass.Parameters["movable"] == "true" {
