@@ -3,6 +3,8 @@
 //! They judge what the agent observed. etcd has no compare-and-swap on its membership, so a voter can still fail
 //! between the check and the commit.
 
+use muster_reasons::Reason;
+
 use crate::types::{Live, MemberId, MemberList, Seat, Wanted};
 
 /// The smallest majority of `voters` voters.
@@ -78,14 +80,17 @@ pub fn may_end(list: &MemberList, live: &Live, wanted: Wanted, me: MemberId) -> 
 /// otherwise never grow to two.
 ///
 /// # Errors
-/// A message that names the unmet condition.
-pub fn may_promote(list: &MemberList, live: &Live, target: MemberId) -> Result<(), String> {
+/// The reason to wait, and a message that names the unmet condition.
+pub fn may_promote(list: &MemberList, live: &Live, target: MemberId) -> Result<(), (Reason, String)> {
     if !list
         .members
         .get(&target)
         .is_some_and(|member| member.learner && member.started())
     {
-        return Err(format!("member {target} is not a started learner"));
+        return Err((
+            Reason::CatchingUp,
+            format!("etcd has not published the name of learner {target}"),
+        ));
     }
     let voters = list.voters().count();
     let answering = list
@@ -93,17 +98,14 @@ pub fn may_promote(list: &MemberList, live: &Live, target: MemberId) -> Result<(
         .filter(|(id, _)| live.following_one_leader.contains(id))
         .count();
     if !live.answering.contains(&target) {
-        return Err(format!("learner {target} is not responding"));
+        return Err((Reason::QuorumAtRisk, format!("learner {target} is not responding")));
     }
-    if answering == voters || answering >= quorum(voters + 1) {
-        Ok(())
-    } else {
-        Err(format!(
-            "only {answering} of {voters} voters respond, and {} are needed to grow to {}",
-            quorum(voters + 1),
-            voters + 1
-        ))
+    let (grown, needed) = (voters + 1, quorum(voters + 1));
+    if answering == voters || answering >= needed {
+        return Ok(());
     }
+    let why = format!("only {answering} of {voters} voters respond, and {needed} are needed to grow to {grown}");
+    Err((Reason::QuorumAtRisk, why))
 }
 
 #[cfg(test)]

@@ -302,7 +302,7 @@ impl ClusterView<'_> {
                 why: format!("promoting {label}, which has caught up but was not promoted by its own agent"),
                 action: Action::Promote { member: *id },
             }),
-            Err(why) => Err(format!("{label} has caught up but cannot be promoted yet: {why}")),
+            Err((_, why)) => Err(format!("{label} has caught up but cannot be promoted yet: {why}")),
         })
     }
 

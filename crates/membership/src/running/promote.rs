@@ -9,10 +9,7 @@ use muster_reasons::Reason;
 use crate::quorum;
 use crate::starting::join_order;
 use crate::timing::{PROMOTION_LAG, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_HOLD, TURN_INTERVAL};
-use crate::types::{
-    Action, Draft, EtcdStatus, Identity, Live, Member, MemberId, MemberList, Memory, Need, Observed, Phase, Time,
-    either,
-};
+use crate::types::{Action, Draft, EtcdStatus, Identity, Memory, Need, Observed, Phase, Time, either};
 
 /// Decides while the local etcd is a learner.
 pub(crate) fn learner(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Draft {
@@ -76,8 +73,9 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
         let why = format!("caught up; waiting for {seat} to be added first, which this promotion would delay");
         return Err(wait(Reason::AwaitingMembers, why).reading(again));
     }
-    check_promotion(list, &observed.live(cluster, now), me)
-        .map_err(|(reason, why)| wait(reason, why).reading(again))?;
+    quorum::may_promote(list, &observed.live(cluster, now), me).map_err(|(reason, why)| {
+        wait(reason, format!("caught up, but cannot be promoted yet: {why}")).reading(again)
+    })?;
     let (reason, why) = match &observed.refusal {
         Some(refusal) => (
             Reason::RefusedByEtcd,
@@ -86,16 +84,6 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
         None => (Reason::Promoting, "caught up: requesting promotion".into()),
     };
     Ok(Draft::act(Phase::Learner, reason, why, [Action::Promote { member: me }]).reading(again))
-}
-
-/// Checks that a learner that has caught up may be promoted. The error is the reason to wait, with its message.
-fn check_promotion(list: &MemberList, live: &Live, me: MemberId) -> Result<(), (Reason, String)> {
-    if !list.members.get(&me).is_some_and(Member::started) {
-        let why = "caught up; waiting for etcd to publish this member's name";
-        return Err((Reason::CatchingUp, why.into()));
-    }
-    let explain = |why| format!("caught up, but cannot be promoted yet: {why}");
-    quorum::may_promote(list, live, me).map_err(|why| (Reason::QuorumAtRisk, explain(why)))
 }
 
 /// Whether the leader responds, and the learner's applied index is within [`PROMOTION_LAG`] of the leader's.
