@@ -52,7 +52,7 @@ pub(crate) struct SeatSetStatus {
 }
 
 impl SeatSet {
-    /// The size limit of ephemeral storage, in bytes.
+    /// The size limit of ephemeral storage in bytes, which is `u64::MAX` if none is set. `None` with PVCs.
     pub(crate) fn size_limit(&self) -> Option<u64> {
         let data = self
             .spec
@@ -61,8 +61,14 @@ impl SeatSet {
             .volumes
             .iter()
             .find(|it| it["name"] == CLAIM_TEMPLATE)?;
-        let bytes = muster_api::quantity(data["emptyDir"]["sizeLimit"].as_str()?)?;
-        Some(bytes as u64).filter(|bytes| *bytes > 0)
+        let limit = data.get("emptyDir")?["sizeLimit"]
+            .as_str()
+            .and_then(muster_api::quantity);
+        Some(
+            limit
+                .filter(|bytes| *bytes > 0.0)
+                .map_or(u64::MAX, |bytes| bytes as u64),
+        )
     }
 
     /// Whether a rollout is in progress: some pods have an older template or do not exist yet.

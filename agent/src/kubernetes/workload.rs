@@ -160,7 +160,7 @@ impl WorkloadReader {
         *self.rolls.borrow()
     }
 
-    /// The size limit of ephemeral storage, in bytes.
+    /// See [`SeatSet::size_limit`].
     pub(crate) fn size_limit(&self) -> Option<u64> {
         *self.size_limit.borrow()
     }

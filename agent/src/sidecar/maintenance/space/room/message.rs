@@ -6,7 +6,7 @@ use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES, 
 
 use super::budget::{Budget, Lack, Shortage};
 
-/// The report about `pod`. `size_field` is the field of the spec that sets its volume's size.
+/// The report about `pod`. `size_field` names what bounds the size of its volume.
 pub(crate) fn report(budget: Budget, pod: &str, size_field: &str) -> RoomReport {
     RoomReport {
         shortage: budget.shortage.map(|shortage| message(shortage, pod, size_field)),

@@ -59,18 +59,40 @@ impl Room {
     fn measure(&self, view: &MemberView<'_>, usage: DatabaseUsage) -> anyhow::Result<RoomReport> {
         let data = self.ctx.config.data_dir();
         let segments = wal::list(&data)?;
-        // The file system of an emptyDir is the node's, but the kubelet evicts the pod at the limit.
-        let limit = self.ctx.workload.size_limit();
         let taken = usage.size + (segments.len() as u64 + 1) * WAL_FILE;
+        let (free, field) = free_space(archive::free(&data)?, self.ctx.workload.size_limit(), taken);
         let measured = Measured {
             segments: &segments,
             index: view.observed.local.seen.as_ref().map_or(0, |(_, it)| it.applied),
             usage,
-            free: archive::free(&data)?.min(limit.unwrap_or(u64::MAX).saturating_sub(taken)),
+            free,
             memory: self.ctx.launcher.state().memory.unwrap_or(u64::MAX),
             retention: Retention::of(&self.options, view.release.minor()),
         };
-        let field = limit.map_or("spec.storage.size", |_| "spec.storage.ephemeral.sizeLimit");
         Ok(message::report(measured.budget(), &self.ctx.config.pod, field))
+    }
+}
+
+/// The bytes that etcd can still write, and what a user must raise to get more. An emptyDir is on the node's file system, but the
+/// kubelet evicts the pod at its size limit.
+fn free_space(on_disk: u64, size_limit: Option<u64>, taken: u64) -> (u64, &'static str) {
+    match size_limit.map(|limit| limit.saturating_sub(taken)) {
+        None => (on_disk, "spec.storage.size"),
+        Some(left) if left <= on_disk => (left, "spec.storage.ephemeral.sizeLimit"),
+        Some(_) => (on_disk, "the free space on the node's disk"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::free_space;
+
+    #[test]
+    fn the_advice_names_what_bounds_the_volume() {
+        assert_eq!(free_space(9, None, 2), (9, "spec.storage.size"));
+        assert_eq!(free_space(9, Some(5), 2), (3, "spec.storage.ephemeral.sizeLimit"));
+        for limit in [20, u64::MAX] {
+            assert_eq!(free_space(9, Some(limit), 2), (9, "the free space on the node's disk"));
+        }
     }
 }
