@@ -27,7 +27,7 @@ pub(super) struct Member {
     pub(super) learner: bool,
     /// Its Status, with the quota; `None` if it did not respond.
     pub(super) status: Option<MemberStatus>,
-    /// `None` until [`inspect`] has run. The error says why the member cannot be defragmented.
+    /// `None` until [`inspect`] has run, unless Status has failed. The error says why the member cannot be defragmented.
     pub(super) details: Option<Result<Details, String>>,
 }
 
@@ -71,15 +71,17 @@ pub(super) async fn read(ctx: &Context, options: &[String]) -> Result<(Identity,
     let url = ctx.local_url();
     let own = ctx.etcd.status(&url, RESPONSE_TIMEOUT).await?.status.identity;
     let ask = async |listed: ListedMember| {
-        let status = ctx.etcd.status(&listed.url, RESPONSE_TIMEOUT).await.ok();
+        let status = ctx.etcd.status(&listed.url, RESPONSE_TIMEOUT).await;
+        let failure = status.as_ref().err();
+        let failure = failure.map(|error| format!("cannot reach {} at {}: {error}", listed.name, listed.url));
         // Another pod may have the address of a member that is down.
-        let status = status.filter(|answer| answer.status.identity.member == listed.id);
+        let status = status.ok().filter(|answer| answer.status.identity.member == listed.id);
         Member {
             status: status.map(|status| MemberStatus {
                 usage: status.usage.with_options(options),
                 ..status
             }),
-            details: None,
+            details: failure.map(Err),
             id: listed.id,
             name: listed.name,
             url: listed.url,

@@ -51,7 +51,7 @@ impl Attempts {
         if let Some(why) = scene.activity.comes_first {
             return Err(waits(own, why));
         }
-        let voters = quorum(scene.me, scene.members).ok_or_else(|| waits(own, "no quorum of the members responds"))?;
+        let voters = quorum(scene.me, scene.members).ok_or_else(|| waits(own, &no_quorum(scene.members)))?;
         let (roomy, mut due): (Vec<_>, Vec<_>) = voters.into_iter().partition(|it| it.usage().has_headroom());
         due.sort_by_key(|member| member.id == scene.me);
         let first = *due
@@ -110,6 +110,15 @@ impl Attempts {
         let removed = leader.removed.checked_sub(self.removed).unwrap_or(leader.removed);
         leader.compaction.revision.is_some() && (self.count == 0 || (removed * PAGE) >> self.count.min(63) >= bytes)
     }
+}
+
+/// Says that too few members respond, with the error of each one that does not.
+fn no_quorum(members: &[Member]) -> String {
+    let silent = members.iter().filter(|member| member.status.is_none());
+    let errors = silent.filter_map(|member| member.details.as_ref()?.as_ref().err());
+    errors.fold("no quorum of the members responds".into(), |text, error| {
+        format!("{text}; {error}")
+    })
 }
 
 /// Checks that the member has compacted like the leader, and has the disk space and the memory for a copy.

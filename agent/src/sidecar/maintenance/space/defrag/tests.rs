@@ -149,6 +149,20 @@ fn one_or_two_members_are_defragmented_while_they_refuse_writes() {
 }
 
 /// The message that explains why defragmentation is postponed after `change`.
+#[test]
+fn a_full_database_names_the_members_that_cannot_be_reached() {
+    let mut members = [1, 2, 3].map(|id| full(large(id)));
+    for member in &mut members[1..] {
+        member.status = None;
+        member.details = Some(Err(format!("cannot reach {}", member.name)));
+    }
+    let step = format!("{:?}", turn(&members));
+    assert!(
+        step.contains("responds; cannot reach db-2; cannot reach db-3"),
+        "{step}"
+    );
+}
+
 fn why(change: impl FnOnce(&mut [Member; 3], &mut Activity)) -> String {
     let (mut members, mut activity) = ([large(1), large(2), large(3)], Activity::default());
     change(&mut members, &mut activity);
