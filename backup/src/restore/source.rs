@@ -110,7 +110,8 @@ impl ChosenSnapshot {
             (Some(from), Some(to)) if from.minor_version() > to.minor_version() => Err(BackupError::new(
                 Reason::BackupTooNew,
                 format!(
-                    "snapshot {} is from etcd {from}, and etcd {to} cannot read it: set spec.version to {from} or later",
+                    "snapshot {} is from etcd {from}, and etcd {to} cannot read it: set spec.version to {from} or later \
+                     (in the etcd chart, image.tag)",
                     snapshot.key
                 ),
             )),

@@ -19,7 +19,8 @@ impl Catalog {
         let newest = newest_snapshot(&traces, now).and_then(|it| Some((it, it.snapshot()?)));
         let Some((newest, snapshot)) = newest else {
             let message = format!(
-                "the store has no snapshot of {}; to restore a snapshot from another tool, use key instead of latestOf",
+                "the store has no snapshot of {}; to restore a snapshot from another tool, use key instead of latestOf \
+                 (in the etcd chart, snapshotFilename)",
                 self.cluster
             );
             return Err(Refusal::new(Reason::BackupMissing, message));
@@ -30,7 +31,7 @@ impl Catalog {
         let message = format!(
             "the newest snapshot is {newest}, but {rival} {why}. Choose one, and re-create the EtcdCluster with a \
              snapshot's key in spec.bootstrap.restore.key instead of latestOf, or with until and timeline (--key, or \
-             --until and --timeline)."
+             --until and --timeline). With the etcd chart, set startFromSnapshot.snapshotFilename to the key."
         );
         Err(Refusal::new(Reason::BackupAmbiguous, message))
     }
