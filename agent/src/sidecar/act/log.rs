@@ -113,3 +113,55 @@ fn describe(action: &Action) -> (&'static str, Verb, &'static str) {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use muster_membership::{ClusterId, Me, Member, MemberList, Reading, Seat, Time};
+
+    use super::*;
+
+    const ID: MemberId = MemberId(0x5940_fac1_7158_d60e);
+
+    fn logged(action: &Action) -> ActionLog {
+        let (seat, name) = (Seat(4), "demo-4".to_owned());
+        let member = Member {
+            seat: Some(seat),
+            name: name.clone(),
+            peer_urls: vec![],
+            learner: true,
+        };
+        let list = MemberList {
+            cluster: ClusterId(1),
+            members: [(ID, member)].into(),
+        };
+        let me = Me {
+            seat,
+            name,
+            peer_url: String::new(),
+            volume: String::new(),
+        };
+        let observed = Observed {
+            list: Reading::saw(Time(0), list),
+            ..Observed::nothing_yet(me, String::new())
+        };
+        ActionLog::of(action, &observed)
+    }
+
+    #[test]
+    fn a_join_reads_as_in_the_readme_without_its_bookkeeping() {
+        for action in [Action::AddLearner, Action::Promote { member: ID }] {
+            let log = logged(&action);
+            let member = log.member.map(|id| format!(" member={id}")).unwrap_or_default();
+            let line = format!("INFO {} {} action={}{member}\n", log.verb.1, log.object, log.name);
+            assert!(
+                !log.is_bookkeeping && include_str!("../../../../README.md").contains(&line),
+                "{line}"
+            );
+        }
+        assert!(
+            [Action::NoteWal, Action::PublishMembers]
+                .iter()
+                .all(|it| logged(it).is_bookkeeping)
+        );
+    }
+}
