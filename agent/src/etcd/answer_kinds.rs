@@ -20,7 +20,7 @@ impl Failure {
             return "permission_denied";
         }
         let (Self::Refused(why) | Self::Unknown(why)) = self;
-        let named = LABELS.iter().find(|(words, _)| why.contains(words));
+        let named = LABELS.iter().find(|(phrase, _)| why.contains(phrase));
         named.map_or_else(
             || match self {
                 Self::Refused(_) => "refused",
@@ -56,7 +56,7 @@ mod tests {
 
     #[tokio::test]
     async fn failures_are_counted_by_error_message() {
-        for (words, kind) in [
+        for (phrase, kind) in [
             ("etcdserver: no leader", "no_leader"),
             (
                 "etcdserver: request timed out, possibly due to connection lost",
@@ -69,8 +69,8 @@ mod tests {
             ("etcdserver: member not found", "refused"),
             ("etcdserver: server stopped", "unavailable"),
         ] {
-            let etcd = MockEtcd::start(move |_| Answer::Refusal(words)).await;
-            assert_eq!(counted(&etcd.url()).await, kind, "{words}");
+            let etcd = MockEtcd::start(move |_| Answer::Refusal(phrase)).await;
+            assert_eq!(counted(&etcd.url()).await, kind, "{phrase}");
         }
     }
 

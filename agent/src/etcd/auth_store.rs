@@ -199,6 +199,6 @@ fn permission(entry: &etcd_client::Permission) -> Permission {
     (range, access)
 }
 
-fn has_message(error: &Error, words: &str) -> bool {
-    matches!(error, Error::GRpcStatus(status) if status.message().contains(words))
+fn has_message(error: &Error, phrase: &str) -> bool {
+    matches!(error, Error::GRpcStatus(status) if status.message().contains(phrase))
 }

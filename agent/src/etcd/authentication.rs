@@ -69,11 +69,11 @@ impl Etcd {
             Ok(client) => return Ok(Login::Done(client.into())),
             Err(refusal) => refusal,
         };
-        let words = refusal.to_string();
-        match words {
-            words if words.contains("authentication is not enabled") => Ok(Login::AuthDisabled),
-            words if words.contains(WRONG_PASSWORD) => Ok(Login::WrongPassword),
-            words if words.contains("no password user") => Ok(Login::NoPassword),
+        let message = refusal.to_string();
+        match message {
+            message if message.contains("authentication is not enabled") => Ok(Login::AuthDisabled),
+            message if message.contains(WRONG_PASSWORD) => Ok(Login::WrongPassword),
+            message if message.contains("no password user") => Ok(Login::NoPassword),
             _ => Err(refusal),
         }
     }
@@ -231,8 +231,8 @@ mod tests {
 
     #[tokio::test]
     async fn login_errors_are_classified() {
-        let said = async |words: &'static str| {
-            let etcd = MockEtcd::start(move |_| Answer::Refusal(words)).await;
+        let said = async |message: &'static str| {
+            let etcd = MockEtcd::start(move |_| Answer::Refusal(message)).await;
             match Etcd::default().log_in(&etcd.url(), "secret").await {
                 Ok(Login::Done(_)) => "done",
                 Ok(Login::AuthDisabled) => "not asked",

@@ -35,10 +35,10 @@ pub(crate) fn exit_reason(first: Option<&str>, last: &[String]) -> Option<String
             .find(|line| line.level == *level && line.explains_exit())
     };
     if let Some(line) = LEVELS.iter().find_map(of_level) {
-        let words = if line.error.is_empty() { &line.msg } else { &line.error };
+        let message = if line.error.is_empty() { &line.msg } else { &line.error };
         return Some(match line.msg.as_str() {
-            "failed to verify flags" => clause(&format!("{words} {OPTIONS}")),
-            _ => clause(words),
+            "failed to verify flags" => clause(&format!("{message} {OPTIONS}")),
+            _ => clause(message),
         });
     }
     // There is no structured log, so this may not be etcd. Use the first line of a panic, or else the last line.
@@ -71,8 +71,8 @@ fn is_flag_error(line: &str) -> bool {
 }
 
 /// Formats a message as one line without a trailing period.
-fn clause(words: &str) -> String {
-    one_line(words).trim_end_matches('.').to_owned()
+fn clause(message: &str) -> String {
+    one_line(message).trim_end_matches('.').to_owned()
 }
 
 #[cfg(test)]
@@ -80,7 +80,7 @@ mod tests {
     use super::*;
     use crate::wording::one_line::LONGEST;
 
-    fn words(lines: &[&str]) -> Option<String> {
+    fn reason_in(lines: &[&str]) -> Option<String> {
         let lines: Vec<String> = lines.iter().map(|line| (*line).to_owned()).collect();
         exit_reason(
             lines.first().map(String::as_str),
@@ -99,7 +99,7 @@ mod tests {
             "    Start an etcd server.",
         ];
         assert_eq!(
-            words(&usage).unwrap(),
+            reason_in(&usage).unwrap(),
             "flag provided but not defined: -no-such-flag (see spec.etcdOptions)"
         );
         let value = [
@@ -109,7 +109,7 @@ mod tests {
             "",
         ];
         assert!(
-            words(&value)
+            reason_in(&value)
                 .unwrap()
                 .starts_with(r#"invalid value "abc" for flag -heartbeat-interval"#)
         );
@@ -123,10 +123,10 @@ mod tests {
             r#"{"level":"warn","caller":"etcdmain/etcd.go:75","msg":"failed to verify flags","error":"unknown auto-compaction-mode \"foo\""}"#,
         ];
         assert_eq!(
-            words(&log).unwrap(),
+            reason_in(&log).unwrap(),
             r#"unknown auto-compaction-mode "foo" (see spec.etcdOptions)"#
         );
-        assert_eq!(words(&log[..2]), None);
+        assert_eq!(reason_in(&log[..2]), None);
     }
 
     #[test]
@@ -136,7 +136,7 @@ mod tests {
             r#"{"level":"warn","msg":"prober detected unhealthy status","error":"EOF"}"#,
         ];
         assert_eq!(
-            words(&log).unwrap(),
+            reason_in(&log).unwrap(),
             "listen tcp 0.0.0.0:2380: bind: address already in use"
         );
     }
@@ -144,14 +144,14 @@ mod tests {
     #[test]
     fn plain_output_yields_its_last_line_and_a_panic_its_first() {
         assert_eq!(
-            words(&["starting", "exec format error.", ""]).unwrap(),
+            reason_in(&["starting", "exec format error.", ""]).unwrap(),
             "exec format error"
         );
         assert_eq!(
-            words(&["panic: assertion failed", "goroutine 1 [running]:", "main.main()"]).unwrap(),
+            reason_in(&["panic: assertion failed", "goroutine 1 [running]:", "main.main()"]).unwrap(),
             "panic: assertion failed"
         );
-        assert_eq!(words(&[]), None);
-        assert_eq!(words(&[&"x".repeat(1000)]).unwrap().chars().count(), LONGEST + 1);
+        assert_eq!(reason_in(&[]), None);
+        assert_eq!(reason_in(&[&"x".repeat(1000)]).unwrap().chars().count(), LONGEST + 1);
     }
 }

@@ -29,10 +29,10 @@ pub(crate) struct MockEtcd {
 
 impl MockEtcd {
     /// Starts a member of `cluster` that fails every request except `MemberList` with this error message.
-    pub(crate) async fn refusing(cluster: ClusterId, words: &'static str) -> Self {
+    pub(crate) async fn refusing(cluster: ClusterId, message: &'static str) -> Self {
         Self::start(move |path| match path.ends_with("/MemberList") {
             true => Answer::From(cluster),
-            false => Answer::Refusal(words),
+            false => Answer::Refusal(message),
         })
         .await
     }

@@ -83,7 +83,7 @@ impl Failure {
     /// Whether this is an authentication or authorization error.
     pub(crate) fn is_auth_error(&self) -> bool {
         let (Self::Refused(why) | Self::Unknown(why)) = self;
-        LOCKED_OUT.iter().any(|words| why.contains(words))
+        LOCKED_OUT.iter().any(|phrase| why.contains(phrase))
     }
 }
 

@@ -49,7 +49,9 @@ fn accepted(answer: Result<(), Failure>) -> Result<bool, Failure> {
         Ok(()) => Ok(true),
         // etcd checks the limits before the permissions.
         Err(failure) if failure.is_auth_error() => Ok(true),
-        Err(Failure::Unknown(why)) if !OVER_LIMIT.iter().any(|words| why.contains(words)) => Err(Failure::Unknown(why)),
+        Err(Failure::Unknown(why)) if !OVER_LIMIT.iter().any(|phrase| why.contains(phrase)) => {
+            Err(Failure::Unknown(why))
+        }
         Err(_) => Ok(false),
     }
 }

@@ -49,7 +49,7 @@ fn cause(reason: Reason) -> Reason {
 
 /// Appends the error of the action's last failed attempt to the message.
 pub(crate) fn append_last_error(draft: &mut Draft, observed: &Observed, memory: &Memory) {
-    let Some((failed, words)) = &observed.setback else {
+    let Some((failed, error)) = &observed.setback else {
         return;
     };
     let again = |action: &Action| discriminant(action) == discriminant(failed);
@@ -61,8 +61,8 @@ pub(crate) fn append_last_error(draft: &mut Draft, observed: &Observed, memory: 
         _ if draft.actions.iter().any(again) => "the last attempt failed",
         _ => return,
     };
-    if draft.phase.is_some() && !draft.why.contains(words.as_str()) {
-        draft.why.push_str(&format!("; {what}: {words}"));
+    if draft.phase.is_some() && !draft.why.contains(error.as_str()) {
+        draft.why.push_str(&format!("; {what}: {error}"));
     }
 }
 

@@ -270,9 +270,9 @@ impl Executor {
 fn note_setback(member: &mut LocalMember, action: &Action, log: &ActionLog, error: String) {
     let setback = Some((action.clone(), error));
     let Some((_, error)) = &setback else { return };
-    let known = member.observed.setback.as_ref().is_some_and(|(before, words)| {
+    let known = member.observed.setback.as_ref().is_some_and(|(before, message)| {
         // Compare only the kind of action, because each bootstrap claim has a new token.
-        words == error && std::mem::discriminant(before) == std::mem::discriminant(action)
+        message == error && std::mem::discriminant(before) == std::mem::discriminant(action)
     });
     log.failed(error, known);
     if !known {

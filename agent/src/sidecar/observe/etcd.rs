@@ -241,8 +241,8 @@ where
             Ok(found) => other = Some(found),
             Err(error) => {
                 tracing::trace!(%error, "cannot read the member list");
-                if let Unread::Refused(words) = error.unread() {
-                    refusals.push(words);
+                if let Unread::Refused(message) = error.unread() {
+                    refusals.push(message);
                 }
             }
         }

@@ -36,19 +36,19 @@ pub(super) fn reset_failed_starts(member: &mut LocalMember) {
 
 /// Updates the failed starts for another exit. A different error restarts the count.
 fn after(before: Option<FailedStarts>, exit: &Exit, now: Time) -> Option<FailedStarts> {
-    let words = words(exit)?;
+    let error = error_message(exit)?;
     let count = before
-        .filter(|before| before.words == words)
+        .filter(|before| before.error == error)
         .map_or(0, |before| before.count);
     Some(FailedStarts {
-        words,
+        error,
         count: count.saturating_add(1),
         last: now,
     })
 }
 
 /// The error message for an exit; `None` if it was not a failure.
-fn words(exit: &Exit) -> Option<String> {
+fn error_message(exit: &Exit) -> Option<String> {
     const TERM: i32 = Signal::TERM.as_raw();
     const KILL: i32 = Signal::KILL.as_raw();
     let how = match (exit.code, exit.signal) {
@@ -84,7 +84,7 @@ mod tests {
         let once = after(None, &wrong, Time(1));
         let twice = after(once, &wrong, Time(2)).unwrap();
         assert_eq!((twice.count, twice.last), (2, Time(2)));
-        assert!(twice.words.contains("-x"), "{}", twice.words);
+        assert!(twice.error.contains("-x"), "{}", twice.error);
         let other = after(Some(twice), &exit(Some(1), None, "no"), Time(3)).unwrap();
         assert_eq!(other.count, 1);
     }
@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn a_killed_etcd_is_reported_as_killed_and_not_by_its_last_line() {
-        let words = words(&exit(None, Some(9), "all is well")).unwrap();
-        assert!(words.contains("memory limit"), "{words}");
+        let error = error_message(&exit(None, Some(9), "all is well")).unwrap();
+        assert!(error.contains("memory limit"), "{error}");
     }
 }

@@ -27,7 +27,7 @@ impl Observer {
 
     /// Deletes a snapshot that `etcdutl` could not use, so that another one can be uploaded.
     pub(super) fn drop_useless_snapshot(&self, member: &mut LocalMember, exit: &Exit) {
-        let of_disk = |line: &String| DISK.iter().any(|words| line.contains(words));
+        let of_disk = |line: &String| DISK.iter().any(|phrase| line.contains(phrase));
         let failed = exit.code.is_some_and(|code| code != 0) && !exit.had_wal && !exit.stderr.iter().any(of_disk);
         if failed
             && member.awaited_snapshot().is_some_and(|file| file.exists())

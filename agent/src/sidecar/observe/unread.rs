@@ -19,7 +19,7 @@ impl Cause for kube::Error {
         match self {
             // A timeout, throttling or a server error does not mean that the request is invalid.
             Self::Api(status) if status.code == 408 || status.code == 429 || status.code >= 500 => Unread::Silent,
-            Self::Api(status) => Unread::Refused(words(&status.message, &status.reason, status.code)),
+            Self::Api(status) => Unread::Refused(error_message(&status.message, &status.reason, status.code)),
             Self::SerdeError(error) => Unread::Unreadable(one_line(&error.to_string())),
             Self::FromUtf8(error) => Unread::Unreadable(one_line(&error.to_string())),
             // For example, a failed or broken connection, or an unreadable token.
@@ -42,8 +42,8 @@ impl Cause for Failure {
     fn unread(&self) -> Unread {
         match self {
             // A learner never serves these reads, so treat it as unavailable.
-            Self::Refused(words) if words.contains("learner") => Unread::Silent,
-            Self::Refused(words) => Unread::Refused(one_line(words)),
+            Self::Refused(message) if message.contains("learner") => Unread::Silent,
+            Self::Refused(message) => Unread::Refused(one_line(message)),
             Self::Unknown(_) => Unread::Silent,
         }
     }
@@ -62,13 +62,13 @@ impl Cause for anyhow::Error {
 /// Formats an action's error as one line for the seat's message, quoting the server that rejected the request.
 pub(in crate::sidecar) fn refusal(error: &anyhow::Error) -> String {
     match error.downcast_ref::<BirthFailure>().map(Cause::unread) {
-        Some(Unread::Refused(words)) => format!("the API server rejected the request: {words}"),
+        Some(Unread::Refused(message)) => format!("the API server rejected the request: {message}"),
         _ => one_line(&error.to_string()),
     }
 }
 
 /// The API server's error message, falling back to its reason and then to the HTTP status.
-fn words(message: &str, reason: &str, code: u16) -> String {
+fn error_message(message: &str, reason: &str, code: u16) -> String {
     match (message, reason) {
         ("", "") => format!("HTTP {code}"),
         ("", reason) => one_line(reason),
@@ -135,21 +135,21 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn refusals_timeouts_and_unparsable_responses_are_distinguished() {
-        let words = "statefulsets.apps \"c\" is forbidden:\n\tno such role";
+        let message = "statefulsets.apps \"c\" is forbidden:\n\tno such role";
         let refused = Unread::Refused("statefulsets.apps \"c\" is forbidden: no such role".into());
-        assert_eq!(workload(failure(403, "Forbidden", words)).await, Err(refused));
+        assert_eq!(workload(failure(403, "Forbidden", message)).await, Err(refused));
         assert_eq!(workload(None).await, Err(Unread::Silent));
         let decoded = workload(Some((200, r#"{"metadata": 5}"#.into()))).await;
         assert!(
-            matches!(&decoded, Err(Unread::Unreadable(words)) if words.contains("invalid type")),
+            matches!(&decoded, Err(Unread::Unreadable(message)) if message.contains("invalid type")),
             "{decoded:?}"
         );
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_rejected_action_is_reported_with_the_original_error() {
-        let words = "configmaps \"c-birth\" is immutable:\n\tfield is immutable when `immutable` is set";
-        let store = BirthStore::new(api(failure(422, "Invalid", words)));
+        let message = "configmaps \"c-birth\" is immutable:\n\tfield is immutable when `immutable` is set";
+        let store = BirthStore::new(api(failure(422, "Invalid", message)));
         let error = anyhow::Error::from(store.read().await.unwrap_err());
         assert_eq!(
             refusal(&error),
@@ -184,7 +184,7 @@ mod tests {
     async fn a_damaged_birth_record_says_what_is_damaged() {
         let damaged = birth(record("formed", "not an ID")).await;
         assert!(
-            matches!(&damaged, Err(Unread::Unreadable(words)) if words.contains("not an ID")),
+            matches!(&damaged, Err(Unread::Unreadable(message)) if message.contains("not an ID")),
             "{damaged:?}"
         );
         let refused = birth(failure(403, "Forbidden", "no")).await;
@@ -206,7 +206,7 @@ mod tests {
 
     #[test]
     fn an_error_without_a_message_falls_back_to_its_reason_or_status() {
-        assert_eq!(words("", "", 418), "HTTP 418");
-        assert_eq!(words("", "Forbidden", 403), "Forbidden");
+        assert_eq!(error_message("", "", 418), "HTTP 418");
+        assert_eq!(error_message("", "Forbidden", 403), "Forbidden");
     }
 }

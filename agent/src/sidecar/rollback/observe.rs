@@ -81,8 +81,8 @@ fn preparation(preparer: Option<Preparer>, volume: &Volume, peer_url: &str) -> P
         (Some((_, id)), Some(Preparer::Failed { snapshot, why, stderr }))
             if snapshot == volume.staged_snapshot(&id) =>
         {
-            let words = exit_reason(None, &stderr).map(|words| format!(": {words}"));
-            Preparation::Failed(why + &words.unwrap_or_default())
+            let message = exit_reason(None, &stderr).map(|message| format!(": {message}"));
+            Preparation::Failed(why + &message.unwrap_or_default())
         }
         // No second attempt: the first may be why the container has restarted.
         (Some(_), Some(_)) => {

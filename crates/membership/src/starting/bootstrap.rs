@@ -132,7 +132,7 @@ fn found(observed: &Observed, birth: &Birth, token: &str) -> Draft {
             match &observed.failed_starts {
                 Some(failed) => format!(
                     "cannot restore from {snapshot}: {}; waiting for another snapshot",
-                    failed.words
+                    failed.error
                 ),
                 None => format!("restoring from {snapshot}: waiting for the snapshot to be uploaded"),
             },

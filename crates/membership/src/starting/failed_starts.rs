@@ -36,7 +36,7 @@ pub(crate) fn report(draft: &mut Draft, observed: &Observed, now: Time) {
     }
     draft.phase = Some(Phase::Waiting);
     draft.reason = Some(Reason::EtcdDoesNotStart);
-    draft.why = format!("etcd fails to start: {}; retrying with backoff", failed.words);
+    draft.why = format!("etcd fails to start: {}; retrying with backoff", failed.error);
 }
 
 /// The backoff after these failures. It is shorter for a joining seat, whose failure other members may resolve at any

@@ -110,15 +110,15 @@ pub(crate) fn limits_fit(observed: &Observed) -> Result<(), Draft> {
 /// Why an external member denies the agents access, if it does.
 fn denial<'a>(observed: &'a Observed, url: &str, now: Time) -> Option<&'a str> {
     match observed.elsewhere.get(url)?.check(now) {
-        Freshness::Failed(Unread::Refused(words)) => Some(words),
+        Freshness::Failed(Unread::Refused(error)) => Some(error),
         _ => None,
     }
 }
 
 /// The message for an external member that returned no Status.
 fn no_answer(observed: &Observed, url: &str, now: Time) -> String {
-    if let Some(words) = denial(observed, url, now) {
-        return format!("{url} denies access: {words}");
+    if let Some(error) = denial(observed, url, now) {
+        return format!("{url} denies access: {error}");
     }
     let clause = format!("{url} is not responding");
     match observed.elsewhere.get(url).map(|status| status.check(now)) {

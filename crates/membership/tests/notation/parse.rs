@@ -387,7 +387,7 @@ pub(super) fn failed_starts(value: &str, now: Time) -> Result<Option<FailedStart
         return Err("failed starts: count for 2s words".into());
     };
     Ok(Some(FailedStarts {
-        words: words.into(),
+        error: words.into(),
         count: number(count)?,
         last: since(&format!("for {seconds}"), now)?,
     }))

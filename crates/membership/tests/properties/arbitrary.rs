@@ -287,7 +287,7 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         refusal: c.rarely(2).then(|| "etcdserver: unhealthy cluster".into()),
         drained: !c.rarely(3),
         failed_starts: c.rarely(3).then(|| FailedStarts {
-            words: "no such flag".into(),
+            error: "no such flag".into(),
             count: u32::from(c.up_to(9)),
             last: c.since(),
         }),

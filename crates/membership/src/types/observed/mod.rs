@@ -257,7 +257,7 @@ pub struct Published {
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct FailedStarts {
     /// The error from etcd or the operating system, as one clause.
-    pub words: String,
+    pub error: String,
     /// The number of these runs.
     pub count: u32,
     /// When the last one exited.

@@ -30,13 +30,13 @@ impl Unread {
     pub(crate) fn of_api_server(&self) -> (Reason, String) {
         match self {
             Self::Silent => (Reason::ApiServerSilent, "the API server is not responding".into()),
-            Self::Refused(words) => (
+            Self::Refused(error) => (
                 Reason::ApiServerRefused,
-                format!("the API server rejected the request: {words}"),
+                format!("the API server rejected the request: {error}"),
             ),
-            Self::Unreadable(words) => (
+            Self::Unreadable(error) => (
                 Reason::ApiServerUnreadable,
-                format!("cannot parse the API server's response: {words}"),
+                format!("cannot parse the API server's response: {error}"),
             ),
         }
     }
@@ -44,7 +44,7 @@ impl Unread {
     /// The same for the birth record. It may be damaged, because administrators edit it by hand when a cluster is lost.
     pub(crate) fn of_birth_record(&self) -> (Reason, String) {
         match self {
-            Self::Unreadable(words) => (Reason::BirthRecordDamaged, words.clone()),
+            Self::Unreadable(error) => (Reason::BirthRecordDamaged, error.clone()),
             Self::Silent | Self::Refused(_) => self.of_api_server(),
         }
     }
@@ -53,8 +53,8 @@ impl Unread {
     pub(crate) fn of_etcd(&self, sentence: &str) -> String {
         match self {
             Self::Silent => sentence.to_owned(),
-            Self::Refused(words) => format!("{sentence}; etcd rejected the request: {words}"),
-            Self::Unreadable(words) => format!("{sentence}; cannot parse a response: {words}"),
+            Self::Refused(error) => format!("{sentence}; etcd rejected the request: {error}"),
+            Self::Unreadable(error) => format!("{sentence}; cannot parse a response: {error}"),
         }
     }
 }
