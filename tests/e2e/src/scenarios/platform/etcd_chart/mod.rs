@@ -49,12 +49,12 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "chart-tls",
-        "the etcd chart with cert-manager and a root password: a rollout, helm test, snapshots, and a handover to the operator",
+        "the etcd chart with cert-manager and a root password: 3→2→3, a new password, a rollout, helm test, snapshots, and a handover to the operator",
         with_tls
     )
     .needs(&[Tool::Helm, Tool::CertManager, Tool::Versitygw])
     .alone()
-    .within(600),
+    .within(900),
     scenario!(
         Hard,
         "chart-adopts",
@@ -213,7 +213,12 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
         .await?
         .with_password("first-secret");
     release.cluster = release.cluster.with_clients("shop-etcd-client-issued");
-    let (cluster, first) = (release.cluster, release.install().await?);
+    release.install().await?;
+    release.scale(2).await?;
+    let mut release = release.with_password("second-secret");
+    release.helm("upgrade", "", true).await?;
+    release.cluster.converged(2, secs(150)).await?;
+    let (cluster, first) = (release.cluster, release.scale(3).await?);
     let writer = Writer::start(&cluster).await?;
     release.helm.run("test", &[]).await?;
     release.change_flag().await?;

@@ -1,10 +1,12 @@
 //! The life of a root password without TLS: it is turned on, changed, and brought back by a restore.
 
 use anyhow::{Result, ensure};
+use serde_json::json;
 
 use super::outages::{lose_everything, save, store};
 use super::release::Release;
 use crate::ctx::Ctx;
+use crate::scenarios::shared::backups::secret;
 use crate::wait::{secs, until};
 
 pub(super) async fn run(cx: &Ctx) -> Result<()> {
@@ -46,14 +48,17 @@ pub(super) async fn run(cx: &Ctx) -> Result<()> {
     restore(release).await
 }
 
-/// An empty store starts nothing. The snapshot then brings the first password back, which the agents do not know.
+/// An unreadable or empty store starts nothing. The snapshot then brings the first password back, which the agents do not know.
 async fn restore(mut release: Release<'_>) -> Result<()> {
     let (cluster, cx) = (release.cluster, release.cluster.cx);
     lose_everything(cx).await?;
     release.values.push("etcd.startFromSnapshot.enabled=true".into());
+    secret(cx, "store", &json!({ "AWS_SECRET_ACCESS_KEY": "mistyped" })).await?;
     release
         .helm("install", "etcd.startFromSnapshot.latestOf=no/such", false)
         .await?;
+    logs(cx, "--selector etcd.etcd.io/backup-of", "SignatureDoesNotMatch").await?;
+    store(cx).await?;
     logs(cx, "--selector etcd.etcd.io/backup-of", "no/such").await?;
     logs(cx, "shop-etcd-0 -c agent", "the release's restore Job").await?;
     ensure!(
@@ -83,7 +88,7 @@ async fn needs_password(cx: &Ctx) -> Result<()> {
 }
 
 async fn logs(cx: &Ctx, source: &str, words: &str) -> Result<()> {
-    until(&format!("{words:?} in the log"), secs(90), async || {
+    until(&format!("{words:?} in the log"), secs(240), async || {
         let log = cx.kubectl.run_line(&format!("logs {source}")).await?;
         ensure!(log.contains(words), "{log}");
         Ok(())
