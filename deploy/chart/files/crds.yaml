@@ -795,9 +795,9 @@ spec:
                           resources:
                             description: |-
                               Resource requests and limits of the Job's container. Default: requests of 10m
-                              CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, the default
-                              memory limit is 4Gi. The defaults are adjusted to the namespace's LimitRanges and
-                              ResourceQuotas.
+                              CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, and for a restore
+                              with until or a rollback, the default memory limit is 4Gi. The defaults are adjusted
+                              to the namespace's LimitRanges and ResourceQuotas.
                             nullable: true
                             properties:
                               claims:
@@ -1216,7 +1216,7 @@ spec:
                   Additional etcd flags, each written as --flag or --flag=value. Muster manages
                   the flags for names, addresses, membership, certificates and log output, and
                   rejects them here. Unless you set a flag that starts with --auto-compaction-,
-                  etcd keeps one hour of history.
+                  etcd keeps one hour of history, or less if early compaction has to make room.
                 items:
                   maxLength: 512
                   type: string
@@ -5958,8 +5958,8 @@ spec:
                 type: integer
               restoredFrom:
                 description: |-
-                  The data that the cluster started from at its last restore or recovery. Absent
-                  if the cluster started empty.
+                  The data that the cluster started from at its last restore, rollback or recovery.
+                  Absent if the cluster started empty.
                 nullable: true
                 properties:
                   clusterID:
@@ -7559,9 +7559,9 @@ spec:
                   resources:
                     description: |-
                       Resource requests and limits of the Job's container. Default: requests of 10m
-                      CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, the default
-                      memory limit is 4Gi. The defaults are adjusted to the namespace's LimitRanges and
-                      ResourceQuotas.
+                      CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, and for a restore
+                      with until or a rollback, the default memory limit is 4Gi. The defaults are adjusted
+                      to the namespace's LimitRanges and ResourceQuotas.
                     nullable: true
                     properties:
                       claims:
@@ -8893,9 +8893,9 @@ spec:
                       resources:
                         description: |-
                           Resource requests and limits of the Job's container. Default: requests of 10m
-                          CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, the default
-                          memory limit is 4Gi. The defaults are adjusted to the namespace's LimitRanges and
-                          ResourceQuotas.
+                          CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, and for a restore
+                          with until or a rollback, the default memory limit is 4Gi. The defaults are adjusted
+                          to the namespace's LimitRanges and ResourceQuotas.
                         nullable: true
                         properties:
                           claims:

@@ -143,7 +143,7 @@ pub struct EtcdClusterSpec {
     /// Additional etcd flags, each written as --flag or --flag=value. Muster manages
     /// the flags for names, addresses, membership, certificates and log output, and
     /// rejects them here. Unless you set a flag that starts with --auto-compaction-,
-    /// etcd keeps one hour of history.
+    /// etcd keeps one hour of history, or less if early compaction has to make room.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 64), inner(length(max = 512)))]
     #[x_kube(validation = rules::option_form(), validation = rules::option_owner())]

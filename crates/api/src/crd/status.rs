@@ -89,8 +89,8 @@ pub struct EtcdClusterStatus {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bootstrapped: bool,
 
-    /// The data that the cluster started from at its last restore or recovery. Absent
-    /// if the cluster started empty.
+    /// The data that the cluster started from at its last restore, rollback or recovery.
+    /// Absent if the cluster started empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restored_from: Option<SnapshotSource>,
     /// etcd cluster ID, in hexadecimal. Reported by the leader's agent.

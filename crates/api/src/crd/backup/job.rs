@@ -35,9 +35,9 @@ pub struct BackupJob {
     #[schemars(length(min = 1, max = 253))]
     pub service_account_name: Option<String>,
     /// Resource requests and limits of the Job's container. Default: requests of 10m
-    /// CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, the default
-    /// memory limit is 4Gi. The defaults are adjusted to the namespace's LimitRanges and
-    /// ResourceQuotas.
+    /// CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, and for a restore
+    /// with until or a rollback, the default memory limit is 4Gi. The defaults are adjusted
+    /// to the namespace's LimitRanges and ResourceQuotas.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceRequirements>,
     /// Additional environment variables of the Job's container, for example
