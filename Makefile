@@ -371,10 +371,14 @@ bench-recovery: ## measure how long writes stop and a cluster is degraded, after
 	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(recovery_benchmarks))
 	$(if $(SCENARIO),,@$(MAKE) bench-failover)
 
+# The harness runs the agents in its own folder. Compiling the programs of all three images reuses the images' build.
 .PHONY: bench-failover
+bench-failover: export CARGO_PROFILE_RELEASE_LTO ?= fat
 bench-failover: ## measure the pause after a leader is killed, and elections under CPU starvation, with each kind of leader change (ETCD=; 35 minutes; Linux, root)
-	@$(call program,muster-agent muster-launcher muster-faults)
-	@target/debug/muster-faults leader-change $(if $(ETCD),--etcd $(ETCD))
+	@$(call program,muster-faults)
+	@images/compile.sh rust out/failover agent operator backup
+	@cp target/debug/muster-faults out/failover/
+	@out/failover/muster-faults leader-change $(if $(ETCD),--etcd $(ETCD))
 
 backup_benchmarks := archive-loss,archive-restore,archive-growth,archive-memory,archive-clients,backup-times
 .PHONY: bench-backup
