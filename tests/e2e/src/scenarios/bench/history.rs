@@ -16,7 +16,7 @@ use crate::plain;
 use crate::procs::Process;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::archive::Archive;
-use crate::scenarios::shared::overwrites::{archived_without_gap, overwrite};
+use crate::scenarios::shared::overwrites::{archived_without_gap, overwrite_at_most};
 use crate::scenarios::shared::steps::etcd_of;
 use crate::wait::secs;
 
@@ -80,8 +80,8 @@ impl<'a> Pair<'a> {
             Archive::apply(&self.muster, secs(10)).await
         };
         let (muster, plain) = (
-            overwrite(&self.muster, rate, lasts),
-            overwrite(&self.plain, rate, lasts),
+            overwrite_at_most(&self.muster, rate, lasts),
+            overwrite_at_most(&self.plain, rate, lasts),
         );
         let (muster, plain, archive, ()) = tokio::try_join!(muster, plain, archive, self.note_peaks(lasts))?;
         self.muster.cx.note(format!(

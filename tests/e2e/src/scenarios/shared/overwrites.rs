@@ -26,14 +26,25 @@ pub(crate) struct Overwrites {
     pub(crate) largest_file: i64,
 }
 
-/// Writes `rate` bytes a second through the Service. A writer that has fallen behind catches up.
+/// Writes `rate` bytes a second for `lasts`. A busy machine takes longer, and writes as much.
 pub(crate) async fn overwrite(cluster: &Cluster<'_>, rate: u64, lasts: Duration) -> Result<Overwrites> {
-    let (start, mut seen) = (Instant::now(), Overwrites::default());
+    overwrite_while(cluster, rate, |bytes| bytes < rate * lasts.as_secs()).await
+}
+
+/// For benchmarks: stops after `lasts`, however much it has written.
+pub(crate) async fn overwrite_at_most(cluster: &Cluster<'_>, rate: u64, lasts: Duration) -> Result<Overwrites> {
+    let start = Instant::now();
+    overwrite_while(cluster, rate, |_| start.elapsed() < lasts).await
+}
+
+/// Writes through the Service while `continues` accepts the bytes sent so far. A writer that has fallen behind catches up.
+async fn overwrite_while(cluster: &Cluster<'_>, rate: u64, continues: impl Fn(u64) -> bool) -> Result<Overwrites> {
+    let mut seen = Overwrites::default();
     let mut ticks = interval(Duration::from_secs_f64(VALUE as f64 / rate as f64));
     let mut client = cluster.client().await?;
     let mut value = vec![0; VALUE];
     rand::fill(&mut value[..]);
-    while start.elapsed() < lasts {
+    while continues(u64::from(seen.acknowledged + seen.refused + seen.failed) * VALUE as u64) {
         ticks.tick().await;
         let write = async {
             client.put("overwritten", value.clone(), None).await?;
