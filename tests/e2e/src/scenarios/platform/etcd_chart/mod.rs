@@ -215,9 +215,7 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
     release.cluster = release.cluster.with_clients("shop-etcd-client-issued");
     release.install().await?;
     release.scale(2).await?;
-    let mut release = release.with_password("second-secret");
-    release.helm("upgrade", "", true).await?;
-    release.cluster.converged(2, secs(150)).await?;
+    let mut release = release.change_password("second-secret").await?;
     let (cluster, first) = (release.cluster, release.scale(3).await?);
     let writer = Writer::start(&cluster).await?;
     release.helm.run("test", &[]).await?;

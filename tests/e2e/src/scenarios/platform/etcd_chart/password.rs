@@ -27,8 +27,7 @@ pub(super) async fn run(cx: &Ctx) -> Result<()> {
     save(cx, "once").await?;
 
     let pods = release.cluster.uids().await?;
-    let mut release = release.with_password("second-secret");
-    release.helm("upgrade", "", true).await?;
+    let mut release = release.change_password("second-secret").await?;
     release.cluster.converged(3, secs(150)).await?;
     ensure!(release.cluster.uids().await? == pods, "pods were replaced");
     release

@@ -38,6 +38,17 @@ impl<'a> Release<'a> {
         self
     }
 
+    /// Changes only the password, and waits until a new client can log in with it.
+    pub(super) async fn change_password(self, password: &'a str) -> Result<Self> {
+        let release = self.with_password(password);
+        release.helm("upgrade", "", true).await?;
+        until("the new password", secs(150), async || {
+            release.cluster.client().await.map(drop)
+        })
+        .await?;
+        Ok(release)
+    }
+
     /// Runs Helm with the values so far and `more`.
     pub(super) async fn helm(&self, verb: &str, more: &str, waits: bool) -> Result<()> {
         self.cluster.cx.step(format!("helm {verb} {more}"));
