@@ -195,6 +195,8 @@ impl<'a> App<'a> {
                 "--max-time",
                 "15",
             ])
+            // A redirect is a failure. A restarted Vault sends one until the lock of its predecessor has expired.
+            .args(["--location", "--max-redirs", "0"])
             .args([
                 "--request",
                 method,
