@@ -78,8 +78,8 @@ async fn act(cluster: &Rc<Cluster>, templates: &Templates, case: Case, outcome: 
     let sampler = Sampler::start(cluster);
     let mut allowed = BTreeSet::new();
     let result = strike_and_heal(cluster, templates, case, outcome, &mut allowed).await;
-    // Also of a cluster that does not come to rest; one that was never founded has no ID of its own.
-    if result.is_ok() || !matches!(case.step.story, Story::Found | Story::Restore) {
+    // Also of a cluster that does not come to rest, if all its IDs are known. That of a recovered one is known only at the end.
+    if result.is_ok() || !(allowed.is_empty() || case.step.story == Story::Recover) {
         let history = judge::check_history(cluster, &sampler.seen.borrow(), &allowed);
         outcome.problems.extend(history);
     }

@@ -24,6 +24,7 @@ pub(crate) async fn lose_quorum(cluster: &Rc<Cluster>) -> Result<()> {
 pub(crate) fn keep_ordering(cluster: &Rc<Cluster>, seat: u32) {
     let cluster = cluster.clone();
     tokio::task::spawn_local(async move {
+        let mut was_claimed = false;
         while !cluster.is_over() {
             tokio::time::sleep(PAUSE).await;
             let Some(record) = cluster.objects.birth_record() else {
@@ -34,7 +35,9 @@ pub(crate) fn keep_ordering(cluster: &Rc<Cluster>, seat: u32) {
                 _ = cluster.ensure_pods();
                 return;
             }
-            let outage = outage_of(&cluster, seat);
+            was_claimed |= !record.predecessors.is_empty();
+            // A quorum that returns for a moment cancels the recovery, even if `seat` has just archived its data.
+            let outage = outage_of(&cluster, seat).or_else(|| outage_of(&cluster, 1).filter(|_| was_claimed));
             if record.predecessors.is_empty() && outage.is_some() && outage != record.recover {
                 cluster.gate.note("a person orders to recover the cluster");
                 cluster.objects.patch_birth(key::RECOVER, &outage.unwrap_or_default());
