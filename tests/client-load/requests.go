@@ -14,6 +14,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
 )
 
 // A sender makes one request. It returns the raft term, if the response has one.
@@ -24,8 +25,9 @@ func grpcSender(client *clientv3.Client, request string) sender {
 	return func(ctx context.Context, key string) (uint64, error) {
 		switch request {
 		case "Get":
-			// client.Get would retry.
-			_, err := pb.NewKVClient(client.ActiveConnection()).Range(ctx, &pb.RangeRequest{Key: []byte(key)})
+			// client.Get would retry. Like every call of clientv3, this one waits for a connection.
+			kv := pb.NewKVClient(client.ActiveConnection())
+			_, err := kv.Range(ctx, &pb.RangeRequest{Key: []byte(key)}, grpc.WaitForReady(true))
 			return 0, err
 		case "RequireLeader":
 			ctx = clientv3.WithRequireLeader(ctx)
