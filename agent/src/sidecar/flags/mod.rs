@@ -29,6 +29,7 @@ use muster_api::crd::compaction::{USUAL_COMPACTION, has_default_compaction};
 use muster_api::protocol::names::{CLIENT_PORT, Certificate, METRICS_PORT};
 use muster_membership::StartPlan;
 
+use crate::net::address::host_of;
 use crate::pod::certificates::Certificates;
 
 /// The part of the flags that is the same for every start of a seat.
@@ -60,7 +61,7 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
     let SeatFlags { name, .. } = seat;
     let peer_url = registered_url(seat, plan);
     let any = if seat.ipv6 { "[::]" } else { "0.0.0.0" };
-    let host = host_of(peer_url);
+    let host = host_of(peer_url).unwrap_or_default();
     let data_dir = seat.data_dir.display();
     let transport = seat.certificates.transport();
     let listeners = transport.listeners().iter();
@@ -188,14 +189,6 @@ fn registered_url<'a>(seat: SeatFlags<'a>, plan: &'a StartPlan) -> &'a str {
     };
     let own = members.iter().find(|(name, _)| name == seat.name);
     own.map_or(seat.peer_url, |(_, url)| url)
-}
-
-/// The host in a URL with a port.
-fn host_of(url: &str) -> &str {
-    url.split("://")
-        .nth(1)
-        .and_then(|rest| rest.rsplit_once(':'))
-        .map_or("", |(host, _)| host)
 }
 
 #[cfg(test)]
@@ -436,8 +429,8 @@ mod tests {
 
     #[test]
     fn the_host_of_a_peer_url_may_be_an_ipv6_address() {
-        assert_eq!(host_of("http://[fd00::1]:2380"), "[fd00::1]");
-        assert_eq!(host_of("nonsense"), "");
+        assert_eq!(host_of("http://[fd00::1]:2380").unwrap_or_default(), "[fd00::1]");
+        assert_eq!(host_of("nonsense").unwrap_or_default(), "");
     }
 
     #[test]
