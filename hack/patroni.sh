@@ -34,15 +34,15 @@ run_member() {
 	mkdir -p "$home"
 	# The cache is closed to other users, too.
 	cp -a "$VENV" "$home/venv"
-	cp "$SOURCES/patroni.yaml" "$home/"
+	sed -n '/^scope:/,/^```/p' docs/integrations/patroni.md |
+		sed -e '$d' -e "s|etcd.NAMESPACE.svc:2378|$host|" -e "s|/etc/etcd|$folder/etcd|" |
+		cat - "$SOURCES/patroni.yaml" >"$home/patroni.yaml"
 	chown -hR nobody "$home"
 	cd "$home"
 	exec env -i PATH="${postgres%/*}:/usr/bin:/bin" HOME="$home" LC_ALL=C.UTF-8 \
 		PATRONI_NAME="pg$number" PATRONI_POSTGRESQL_DATA_DIR="$home/data" \
 		PATRONI_RESTAPI_LISTEN="127.0.0.1:1800$number" PATRONI_RESTAPI_CONNECT_ADDRESS="127.0.0.1:1800$number" \
 		PATRONI_POSTGRESQL_LISTEN="127.0.0.1:1543$number" PATRONI_POSTGRESQL_CONNECT_ADDRESS="127.0.0.1:1543$number" \
-		PATRONI_ETCD3_HOSTS="$host" PATRONI_ETCD3_CACERT="$folder/etcd/ca.crt" \
-		PATRONI_ETCD3_CERT="$folder/etcd/tls.crt" PATRONI_ETCD3_KEY="$folder/etcd/tls.key" \
 		PATRONI_ETCD3_USERNAME="$(<"$folder/etcd/username")" PATRONI_ETCD3_PASSWORD="$(<"$folder/etcd/password")" \
 		unshare --pid --ipc --mount-proc --kill-child \
 		setpriv --reuid=nobody --regid=nogroup --clear-groups --pdeathsig=keep \

@@ -1,9 +1,4 @@
-# The configuration of docs/integrations/patroni.md. hack/patroni.sh adds names, addresses and credentials.
-scope: shop
-namespace: /service/
-etcd3:
-  protocol: https
-  use_proxies: true
+# What Patroni needs besides etcd. hack/patroni.sh adds the recipe of docs/integrations/patroni.md.
 bootstrap:
   dcs:
     # Five times as often as by default, so that more requests meet each change. ttl and retry_timeout are the defaults.

@@ -7,7 +7,7 @@ client_api() {
 	if [[ ${1:-} == --tenant ]]; then
 		[[ ${2:-} == [1-9] ]] || die "--tenant takes a number from 1 to 9"
 		name=client-api-tenant-$2 port=$((port + $2))
-		sharing=(--etcd-prefix="/tenant-$2" --etcd-compaction-interval=0)
+		mapfile -t sharing < <(sharing_flags "$2")
 		shift 2
 	fi
 	case ${1:-} in
@@ -23,6 +23,11 @@ client_api() {
 	down) stop_daemon "$name" ;;
 	*) die "usage: client-api [--tenant NUMBER] up ETCD-URL [CA CERTIFICATE KEY] | down" ;;
 	esac
+}
+
+# sharing_flags NUMBER: the manual's flags for a tenant, except for the address and the files, which the caller passes
+sharing_flags() {
+	sed -nE "/^--etcd-(servers|[a-z]+file)=/d; s/tenant-1/tenant-$1/; /^--etcd-/p" "$BED/../../docs/integrations/shared-apiservers.md"
 }
 
 # The API server gets the cluster's DNS, because etcd's certificates have the Service's name. The caller sets name, port and

@@ -27,7 +27,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
 .needs(&[Tool::Patroni])];
 
 const HTTP_PORT: u16 = 2378;
-/// The namespace and scope in `tests/e2e/patroni/patroni.yaml`.
+/// The namespace and scope in `docs/integrations/patroni.md`.
 const PREFIX: &str = "/service/shop/";
 
 /// The leader key. It is created again if its lease expires, even for the same leader.
