@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 
 use crate::bed::Bed;
-use crate::cluster::Cluster;
+use crate::cluster::{By, Cluster};
 use crate::judge;
 use crate::kubectl::Kubectl;
 use crate::world::{OPERATOR, SYSTEM};
@@ -31,6 +31,9 @@ impl Faults {
         let kubectl = &cx.kubectl;
         match action {
             Action::Scale(to, by) => {
+                if changes_nothing(cluster, *to, *by).await? {
+                    return self.skip(cluster, action);
+                }
                 cluster.ask_size(*to, *by).await?;
                 *size = *to;
             }
@@ -142,6 +145,17 @@ impl Faults {
         });
         Ok(())
     }
+}
+
+/// True if the object already has this size. The operator cannot see such a request, so an earlier one that went to the other
+/// object stays in force.
+async fn changes_nothing(cluster: &Cluster<'_>, size: u32, by: By) -> Result<bool> {
+    let (kind, field) = match by {
+        By::StatefulSet => ("statefulset", "replicas"),
+        By::Apply | By::Patch | By::Scale => ("etcdcluster", "size"),
+    };
+    let object = cluster.cx.kubectl.get(&format!("{kind}/{}", cluster.name())).await?;
+    Ok(object.is_some_and(|object| object["spec"][field] == size))
 }
 
 /// Deletes a seat's volume, and its pod.
