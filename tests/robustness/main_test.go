@@ -32,3 +32,22 @@ func TestAFailedRequestStaysIfItMayHaveBeenApplied(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheFailedRequestBeforeAnEntryStaysAndEndsWithTheNextPut(t *testing.T) {
+	revoke := model.EtcdRequest{Type: model.LeaseRevoke, LeaseRevoke: &model.LeaseRevokeRequest{LeaseID: 7}}
+	put := model.EtcdRequest{Type: model.Txn, Txn: &model.TxnRequest{
+		OperationsOnSuccess: []model.EtcdOperation{{Type: model.PutOperation, Put: model.PutOptions{Key: "a"}}},
+	}}
+	timeout := model.MaybeEtcdResponse{Error: "timeout"}
+	reports := []report.ClientReport{{KeyValue: []porcupine.Operation{
+		{Input: revoke, Output: timeout, Call: 1, Return: 2},
+		{Input: revoke, Output: timeout, Call: 3, Return: 4},
+		{Input: put, Output: model.MaybeEtcdResponse{}, Call: 5, Return: 6},
+		{Input: revoke, Output: timeout, Call: 7, Return: 8},
+	}}}
+	dropUnapplied(reports, []model.EtcdRequest{revoke, put})
+	left := reports[0].KeyValue
+	if len(left) != 2 || left[0].Call != 3 || left[0].Return != 6 || !left[0].Output.(model.MaybeEtcdResponse).Persisted {
+		t.Errorf("these operations are left: %+v", left)
+	}
+}
