@@ -51,3 +51,21 @@ func TestOnlyTheFailedRequestBeforeAnEntryStaysAndEndsWithTheNextPut(t *testing.
 		t.Errorf("these operations are left: %+v", left)
 	}
 }
+
+func TestAFailedTransactionStaysOnlyIfItsOwnPutIsInTheWALs(t *testing.T) {
+	transaction := func(value string) model.EtcdRequest {
+		return model.EtcdRequest{Type: model.Txn, Txn: &model.TxnRequest{OperationsOnSuccess: []model.EtcdOperation{
+			{Type: model.DeleteOperation, Delete: model.DeleteOptions{Key: "a"}},
+			{Type: model.PutOperation, Put: model.PutOptions{Key: "b", Value: model.ToValueOrHash(value)}},
+		}}}
+	}
+	timeout := model.MaybeEtcdResponse{Error: "timeout"}
+	reports := []report.ClientReport{{KeyValue: []porcupine.Operation{
+		{Input: transaction("lost"), Output: timeout, Call: 1},
+		{Input: transaction("applied"), Output: timeout, Call: 2},
+	}}}
+	dropUnapplied(reports, []model.EtcdRequest{transaction("applied")})
+	if left := reports[0].KeyValue; len(left) != 1 || left[0].Call != 2 {
+		t.Errorf("these operations are left: %+v", left)
+	}
+}

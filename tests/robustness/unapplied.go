@@ -117,12 +117,23 @@ func markApplied(reports []report.ClientReport, persisted []model.EtcdRequest) {
 	}
 }
 
-// dropUnapplied removes the rejected requests, and the repeatable ones that failed and are not in the WALs. It returns their number.
+// dropUnapplied removes the rejected requests, and those that failed and are not in the WALs. It returns their number.
 func dropUnapplied(reports []report.ClientReport, persisted []model.EtcdRequest) (dropped int) {
 	markApplied(reports, persisted)
+	applied := map[model.PutOptions]bool{}
+	for _, request := range persisted {
+		for _, put := range puts(request) {
+			applied[put] = true
+		}
+	}
+	// The checker would take a lost transaction for applied if another request has deleted one of the keys that it deletes.
+	isLost := func(it porcupine.Operation) bool {
+		values := puts(it.Input.(model.EtcdRequest))
+		return repeatableName(it) != "" || len(values) > 0 && !applied[values[0]]
+	}
 	for i, client := range reports {
 		reports[i].KeyValue = slices.DeleteFunc(client.KeyValue, func(it porcupine.Operation) bool {
-			return isRejected(it) || isUnanswered(it) && repeatableName(it) != ""
+			return isRejected(it) || isUnanswered(it) && isLost(it)
 		})
 		dropped += len(client.KeyValue) - len(reports[i].KeyValue)
 	}
