@@ -26,24 +26,36 @@ install_patroni() {
 	touch "$VENV/complete"
 }
 
+# variables_of SECRET: prints the `env` entries of the page on standard input as NAME=VALUE. SECRET is a folder with the Secret's files.
+variables_of() {
+	local line name
+	while read -r line; do
+		case $line in
+		'- name: PATRONI_'*) name=${line##* } ;;
+		'value: '*) echo "$name=${line#* }" ;;
+		'valueFrom: '*) line=${line##* } && echo "$name=$(<"$1/${line%%\}*}")" ;;
+		esac
+	done
+}
+
 # PostgreSQL refuses to run as root. In its own PID namespace, it exits when this process is killed.
 run_member() {
 	local folder=$1 number=$2 host=$3
-	local home=$folder/pg$number
+	local home=$folder/pg$number page variables
 	[[ -e $VENV/complete ]] || die "Patroni is missing: run hack/patroni.sh install"
 	mkdir -p "$home"
 	# The cache is closed to other users, too.
 	cp -a "$VENV" "$home/venv"
-	sed -n '/^scope:/,/^```/p' docs/integrations/patroni.md |
-		sed -e '$d' -e "s|etcd.NAMESPACE.svc:2378|$host|" -e "s|/etc/etcd|$folder/etcd|" |
-		cat - "$SOURCES/patroni.yaml" >"$home/patroni.yaml"
+	page=$(sed -e "s|etcd.NAMESPACE.svc:2378|$host|" -e "s|/etc/etcd|$folder/etcd|" docs/integrations/patroni.md)
+	sed -n '/^scope:/,/^```/p' <<<"$page" | sed '$d' | cat - "$SOURCES/patroni.yaml" >"$home/patroni.yaml"
+	mapfile -t variables < <(variables_of "$folder/etcd" <<<"$page")
 	chown -hR nobody "$home"
 	cd "$home"
 	exec env -i PATH="${postgres%/*}:/usr/bin:/bin" HOME="$home" LC_ALL=C.UTF-8 \
 		PATRONI_NAME="pg$number" PATRONI_POSTGRESQL_DATA_DIR="$home/data" \
 		PATRONI_RESTAPI_LISTEN="127.0.0.1:1800$number" PATRONI_RESTAPI_CONNECT_ADDRESS="127.0.0.1:1800$number" \
 		PATRONI_POSTGRESQL_LISTEN="127.0.0.1:1543$number" PATRONI_POSTGRESQL_CONNECT_ADDRESS="127.0.0.1:1543$number" \
-		PATRONI_ETCD3_USERNAME="$(<"$folder/etcd/username")" PATRONI_ETCD3_PASSWORD="$(<"$folder/etcd/password")" \
+		"${variables[@]}" \
 		unshare --pid --ipc --mount-proc --kill-child \
 		setpriv --reuid=nobody --regid=nogroup --clear-groups --pdeathsig=keep \
 		"$home/venv/bin/python" -m patroni patroni.yaml
