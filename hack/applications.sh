@@ -58,7 +58,7 @@ run_one() {
 		;;
 	jetcd) cp recipe Echo.java && exec java -XX:TieredStopAtLevel=1 -cp "$PREFIX/jars/*" Echo.java ;;
 	etcd3) cp recipe echo.mjs && ln -sfn "$PREFIX/node/node_modules" . && exec node echo.mjs ;;
-	etcd3gw) exec env -i "$PREFIX/venv/bin/python" -u recipe ;;
+	etcd3gw) exec "$PREFIX/venv/bin/python" -u recipe ;;
 	*) die "unknown application $1" ;;
 	esac
 }
