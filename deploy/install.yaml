@@ -1381,7 +1381,11 @@ spec:
                         "objectset.rio.cattle.io/"].exists(prefix, key.startsWith(prefix)))
                 type: object
               leaderChange:
-                description: How etcd's leader changes.
+                description: |-
+                  How the leader changes. With Assisted, planned changes queue writes instead of
+                  dropping them, and a leader that exits is replaced at once. The agents then use
+                  etcd's peer protocol, which is not a public API. Changing this replaces no pods.
+                  See docs/guides/leader-changes.md. Default: Standard.
                 enum:
                 - Standard
                 - Assisted
@@ -4598,9 +4602,12 @@ spec:
                     type: object
                 type: object
               revisionScale:
-                description: >-
-                  How the first revision after a restore, a recovery or a rollback follows the
-                  clock.
+                description: |-
+                  Scale of the first revision after the next restore, recovery or rollback. Short
+                  has at most 14 digits, which Lua clients such as APISIX need. Long has 16. If
+                  Short follows Long, revisions go backwards, and you must restart all clients.
+                  Data that already has 16 digits keeps them. Changing this replaces no pods.
+                  Default: Long if the cluster is known to have had 16 digits, otherwise Short.
                 enum:
                 - Short
                 - Long
@@ -5225,7 +5232,11 @@ spec:
                 - message: spec.size must be between 0 and 9
                   rule: self >= 0 && self <= 9
               slowDiskPolicy:
-                description: What the agents do when the leader's disk is slow.
+                description: |-
+                  What the agents do when the leader's disk stays slow. With TransferLeadership, a
+                  member with a much faster disk takes over. With Report, the leader stays. In both
+                  cases the SlowDisk condition names the pod, and no member is removed. Changing this
+                  replaces no pods. See docs/guides/slow-disks.md. Default: TransferLeadership.
                 enum:
                 - TransferLeadership
                 - Report

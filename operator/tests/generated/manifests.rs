@@ -10,6 +10,19 @@ fn the_manifests_are_up_to_date() {
     muster_operator::generate::check(&root.join("deploy"), &root.join("docs")).unwrap();
 }
 
+/// A field of the type `Option<Enum>` gets the enum's doc comment as its description, and loses its own.
+#[test]
+fn each_choice_in_the_spec_names_its_default() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/api.md");
+    let page = std::fs::read_to_string(path).unwrap();
+    let table = page.split("\n## ").nth(1).expect("the table of an EtcdCluster's spec");
+    let choices: Vec<_> = table.lines().filter(|row| row.contains("` | `")).collect();
+    assert!(!choices.is_empty(), "{table}");
+    for row in choices {
+        assert!(row.contains("Default: "), "{row}");
+    }
+}
+
 /// Whoever deletes an installation by its manifest would delete etcd clusters with it. `install.yaml` has everything, and says
 /// so.
 #[test]

@@ -217,17 +217,11 @@ pub struct EtcdClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub defragmentation: Option<Defragmentation>,
 
-    /// What the agents do when the leader's disk stays slow. With TransferLeadership, a
-    /// member with a much faster disk takes over. With Report, the leader stays. In both
-    /// cases the SlowDisk condition names the pod, and no member is removed. Changing this
-    /// replaces no pods. See docs/guides/slow-disks.md. Default: TransferLeadership.
+    /// What the agents do when the leader's disk is slow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slow_disk_policy: Option<SlowDiskPolicy>,
 
-    /// How the leader changes. With Assisted, planned changes queue writes instead of
-    /// dropping them, and a leader that exits is replaced at once. The agents then use
-    /// etcd's peer protocol, which is not a public API. Changing this replaces no pods.
-    /// See docs/guides/leader-changes.md. Default: Standard.
+    /// How etcd's leader changes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader_change: Option<LeaderChange>,
 
@@ -235,11 +229,7 @@ pub struct EtcdClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub healing: Option<Healing>,
 
-    /// Scale of the first revision after the next restore, recovery or rollback. Short
-    /// has at most 14 digits, which Lua clients such as APISIX need. Long has 16. If
-    /// Short follows Long, revisions go backwards, and you must restart all clients.
-    /// Data that already has 16 digits keeps them. Changing this replaces no pods.
-    /// Default: Long if the cluster is known to have had 16 digits, otherwise Short.
+    /// How the first revision after a restore, a recovery or a rollback follows the clock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revision_scale: Option<RevisionScale>,
 

@@ -6,7 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::workload::{LEADER_CHANGE, Replicated};
 
-/// How etcd's leader changes.
+/// How the leader changes. With Assisted, planned changes queue writes instead of
+/// dropping them, and a leader that exits is replaced at once. The agents then use
+/// etcd's peer protocol, which is not a public API. Changing this replaces no pods.
+/// See docs/guides/leader-changes.md. Default: Standard.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum LeaderChange {
     /// Only through etcd's public API and its own elections.

@@ -6,7 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::workload::{Replicated, SLOW_DISK_POLICY};
 
-/// What the agents do when the leader's disk is slow.
+/// What the agents do when the leader's disk stays slow. With TransferLeadership, a
+/// member with a much faster disk takes over. With Report, the leader stays. In both
+/// cases the SlowDisk condition names the pod, and no member is removed. Changing this
+/// replaces no pods. See docs/guides/slow-disks.md. Default: TransferLeadership.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum SlowDiskPolicy {
     /// Report the disk, and transfer leadership to a member with a much faster one.

@@ -21,7 +21,11 @@ const SHORT_TICK: u64 = 10;
 /// The step beyond a revision that is ahead of the clock, because the clock is wrong or was.
 const STEP: u64 = 1_000_000_000;
 
-/// How the first revision after a restore, a recovery or a rollback follows the clock.
+/// Scale of the first revision after the next restore, recovery or rollback. Short
+/// has at most 14 digits, which Lua clients such as APISIX need. Long has 16. If
+/// Short follows Long, revisions go backwards, and you must restart all clients.
+/// Data that already has 16 digits keeps them. Changing this replaces no pods.
+/// Default: Long if the cluster is known to have had 16 digits, otherwise Short.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum RevisionScale {
     /// 100,000 revisions a second since 2026: at most 14 digits until 2057.
