@@ -285,7 +285,8 @@ impl HealthInput<'_> {
         if let Some(empty) = self.empty_voters(voters) {
             return format!(
                 "The volumes of {empty} are empty, so quorum does not return by waiting. Bring back their old volumes, or \
-                 recover from the data of {}: `{}`.{said}",
+                 recover from the data of {}: `{}`. Until then, the PodDisruptionBudget blocks node drains to protect the \
+                 remaining data.{said}",
                 names.join(", "),
                 self.muster(&format!("recover {}", self.names()))
             );
