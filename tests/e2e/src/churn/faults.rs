@@ -28,7 +28,6 @@ impl Faults {
     pub(super) async fn apply(&self, cluster: &Cluster<'_>, action: &Action, size: &mut u32) -> Result<()> {
         let cx = cluster.cx;
         let seat = |number: &u32| number % (*size).max(1);
-        let kubectl = &cx.kubectl;
         match action {
             Action::Scale(to, by) => {
                 if changes_nothing(cluster, *to, *by).await? {
@@ -37,22 +36,8 @@ impl Faults {
                 cluster.ask_size(*to, *by).await?;
                 *size = *to;
             }
-            Action::DeletePod(number) => {
-                let name = cluster.seat(seat(number));
-                cx.step(format!("delete pod {name}"));
-                kubectl
-                    .run_line(&format!("delete pod {name} --wait=false --ignore-not-found"))
-                    .await?;
-            }
-            Action::ForceDeletePod(number) => {
-                let name = cluster.seat(seat(number));
-                cx.step(format!("force-delete pod {name}"));
-                kubectl
-                    .run_line(&format!(
-                        "delete pod {name} --grace-period=0 --force --ignore-not-found"
-                    ))
-                    .await?;
-            }
+            Action::DeletePod(number) => delete_pod(cluster, seat(number), "--wait=false").await?,
+            Action::ForceDeletePod(number) => delete_pod(cluster, seat(number), "--grace-period=0 --force").await?,
             Action::Kill(number, container) => {
                 cx.fault(&format!("kill {} {container}", cluster.path(seat(number))))
                     .await?;
@@ -156,6 +141,17 @@ async fn changes_nothing(cluster: &Cluster<'_>, size: u32, by: By) -> Result<boo
     };
     let object = cluster.cx.kubectl.get(&format!("{kind}/{}", cluster.name())).await?;
     Ok(object.is_some_and(|object| object["spec"][field] == size))
+}
+
+async fn delete_pod(cluster: &Cluster<'_>, seat: u32, flags: &str) -> Result<()> {
+    let line = format!("delete pod {} {flags}", cluster.seat(seat));
+    cluster.cx.step(&line);
+    cluster
+        .cx
+        .kubectl
+        .run_line(&format!("{line} --ignore-not-found"))
+        .await
+        .map(drop)
 }
 
 /// Deletes a seat's volume, and its pod.
