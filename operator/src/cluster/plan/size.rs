@@ -160,7 +160,8 @@ fn create(input: &SizeInput) -> SizePlan {
 /// The replicas of a directly scaled StatefulSet, if they may become `spec.size`.
 fn adopted(input: &SizeInput, set: SetState) -> Option<u32> {
     let applied = set.applied?;
-    let scaled = set.replicas != applied.replicas;
+    // An adoption that the StatefulSet does not record yet proves that it was scaled, even if its replicas are back.
+    let scaled = set.replicas != applied.replicas || input.size != applied.size;
     let resized = input.size != applied.size && !input.adopted;
     // The old members of a migration need the seats for their quorum.
     let ends_all = input.migrating && set.replicas == 0;

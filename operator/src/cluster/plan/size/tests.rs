@@ -294,6 +294,19 @@ fn the_size_wins_when_both_it_and_the_stateful_set_changed() {
 }
 
 #[test]
+fn a_stateful_set_that_is_scaled_back_during_an_adoption_wins() {
+    for size in [0, 1, 5] {
+        let input = SizeInput {
+            size,
+            adopted: true,
+            ..at_rest(3)
+        };
+        assert_eq!(plan(&input).adopt, Some(3), "{size}");
+        assert_eq!(outcome(&input), (SizeStep::Keep, 3, None), "{size}");
+    }
+}
+
+#[test]
 fn an_adoption_that_was_interrupted_after_its_first_write_is_completed() {
     let mut input = SizeInput { size: 5, ..at_rest(3) };
     set(&mut input).replicas = 5;
