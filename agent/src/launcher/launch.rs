@@ -421,15 +421,18 @@ impl Launch {
         }
         let kept = etcd.tail.finish().await;
         let mut order = etcd.order;
-        match order.restore.take() {
-            Some(restore) if ended == Ended::Code(0) && self.shutdown.is_none() && !self.stopped_to_leave => {
-                match programs::install_restored(&restore, &order.data_dir) {
-                    Ok(()) => self.start(order).await,
-                    Err(error) => self.not_started(order.plan, &error, &order.data_dir).await,
-                }
+        if let Some(restore) = order.restore.take() {
+            let complete = ended == Ended::Code(0) && self.shutdown.is_none() && !self.stopped_to_leave;
+            let installed = complete.then(|| programs::install_restored(&restore, &order.data_dir));
+            // A partial copy may have filled the volume, and the agent writes there before the next attempt.
+            _ = programs::remove(&restore.made);
+            match installed {
+                Some(Ok(())) => return self.start(order).await,
+                Some(Err(error)) => return self.not_started(order.plan, &error, &order.data_dir).await,
+                None => {}
             }
-            _ => self.ended(order.plan, Some(ended), kept, &order.data_dir).await,
         }
+        self.ended(order.plan, Some(ended), kept, &order.data_dir).await
     }
 
     async fn ended(&mut self, plan: u64, ended: Option<Ended>, kept: Kept, data_dir: &Path) -> Option<u8> {

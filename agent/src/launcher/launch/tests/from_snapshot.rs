@@ -56,6 +56,7 @@ async fn without_the_data_etcd_does_not_start() {
     assert_eq!((exit.code, exit.had_wal), (Some(1), false));
     assert_eq!(exit.stderr, ["Error: no space left"]);
     assert!(!pod.data().exists());
+    assert!(!pod.dir.path().join("restored").exists(), "the partial copy was left");
 }
 
 #[tokio::test]
