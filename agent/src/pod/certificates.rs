@@ -67,6 +67,13 @@ impl Certificates {
         Self { optional: true, ..self }
     }
 
+    /// Expects this CA bundle.
+    #[cfg(test)]
+    pub(crate) fn trusting(self, bundle: &str) -> Self {
+        let trust = Some(trust_digest(bundle.as_bytes()));
+        Self { trust, ..self }
+    }
+
     /// True if the cluster uses TLS.
     pub(crate) fn are_used(&self) -> bool {
         self.name.is_some()
@@ -120,14 +127,12 @@ impl Certificates {
     /// True if the kubelet has not yet mounted the CA bundle that etcd must trust. etcd reads the bundle only at
     /// startup.
     pub(crate) fn are_outdated(&self) -> bool {
-        let brought = || {
-            self.read(Certificate::Server, "ca.crt")
-                .map(|text| trust_digest(&text))
-                .ok()
-        };
-        self.trust
-            .as_ref()
-            .is_some_and(|trust| brought().as_ref() != Some(trust))
+        !self.expects(&self.read(Certificate::Server, "ca.crt").unwrap_or_default())
+    }
+
+    /// True unless the pod template names another CA bundle than this one.
+    pub(crate) fn expects(&self, bundle: &[u8]) -> bool {
+        self.trust.as_ref().is_none_or(|trust| *trust == trust_digest(bundle))
     }
 
     /// The validity of each mounted certificate, by directory name. The entry `authority` is the CA that expires last.
@@ -329,11 +334,8 @@ mod tests {
     fn etcd_waits_for_the_expected_ca_bundle() {
         let own = authority();
         let (dir, here) = folder(&own, &own);
-        let trusting = |digest: &str| Certificates {
-            trust: Some(digest.to_owned()),
-            ..here.clone()
-        };
-        let present = trust_digest(own.pem().as_bytes());
+        let trusting = |bundle: &str| here.clone().trusting(bundle);
+        let present = own.pem();
         assert!(!here.are_outdated());
         assert!(!trusting(&present).are_outdated());
         assert!(trusting("another").are_outdated());

@@ -160,7 +160,6 @@ impl LauncherHandle {
     }
 
     /// Stops etcd, and then the launcher.
-    #[cfg(test)]
     pub(crate) fn send_stop(&self) -> Result<(), NotConnected> {
         self.shared.send(FromAgent::Stop)
     }

@@ -29,7 +29,8 @@ const WAL_CREATION_TIMEOUT: Duration = Duration::from_secs(40);
 impl Executor {
     /// Tells the launcher to start etcd.
     pub(super) fn start(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<()> {
-        // The wait is bounded, so that certificates that have changed since cannot keep the member down.
+        // The wait is bounded, so that certificates that have changed since cannot keep the member down. If the right
+        // ones arrive later, `reload_ca_bundle` restarts etcd.
         anyhow::ensure!(
             self.ctx.age() > CERTIFICATES_TIMEOUT || !self.ctx.config.certificates.are_outdated(),
             "the kubelet has not mounted the current CA certificates yet"

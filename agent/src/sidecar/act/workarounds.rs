@@ -5,10 +5,11 @@
 use std::time::Duration;
 
 use muster_membership::timing::FRESHNESS;
-use muster_membership::{Identity, MemberId};
+use muster_membership::{Identity, Launcher, MemberId};
 use tokio::time::timeout;
 
 use super::Executor;
+use crate::sidecar::flags::client_auth::has_replaced_bundle;
 use crate::sidecar::member::LocalMember;
 
 /// How long a removal waits for the entry that follows it.
@@ -26,6 +27,19 @@ impl Executor {
         // Without a launcher, etcd recovers by itself.
         if self.ctx.launcher.send_end().is_ok() {
             // Wait for the exit, so that a final response cannot get the learner promoted.
+            self.exits_within(FRESHNESS).await;
+        }
+    }
+
+    /// Restarts the container of an etcd that trusts the wrong CAs, once the right ones are mounted. etcd never reloads them.
+    ///
+    /// The operator would not replace this pod, whose template names the right bundle. To the core, this is a crash of etcd.
+    pub(crate) async fn reload_ca_bundle(&self, member: &LocalMember) {
+        let (config, observed) = (&self.ctx.config, &member.observed);
+        let stays = observed.launcher == Launcher::Running && !observed.container_ends;
+        if stays && has_replaced_bundle(&config.certificates, config.run_dir()) && self.ctx.launcher.send_stop().is_ok()
+        {
+            tracing::warn!("etcd was started before the kubelet mounted the current CA certificates; restarting it");
             self.exits_within(FRESHNESS).await;
         }
     }

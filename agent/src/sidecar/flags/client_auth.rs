@@ -32,6 +32,8 @@ const OWN_TOKEN_SECONDS: i64 = 60;
 /// etcd accepts a token whose revision is not below that of its auth store, and reads it as a 64-bit float.
 const ANY_REVISION: u64 = 1 << 52;
 const END_OF_CERTIFICATE: &str = "-----END CERTIFICATE-----\n";
+/// What etcd was given to verify its clients: the gateway's certificate, followed by the mounted CA bundle.
+const TRUSTED: &str = "client-ca.crt";
 
 /// Writes the files to `dir` and returns the flags; none without TLS. `own_key` is the cluster's ID if the token key depends
 /// on it. The flags do not depend on whether authentication is enabled, so that enabling it restarts nothing.
@@ -59,12 +61,19 @@ fn gateway_flags(certificates: &Certificates, dir: &Path) -> anyhow::Result<[Str
     let mounted = certificates.path(Certificate::Server, "ca.crt");
     let authorities = fs::read(&mounted).with_context(|| format!("cannot read {}", mounted.display()))?;
     let trusted = [certificate.as_bytes(), &authorities].concat();
-    let (trusted, pair) = (keep(dir, "client-ca.crt", &trusted)?, keep(dir, PAIR, pair.as_bytes())?);
+    let (trusted, pair) = (keep(dir, TRUSTED, &trusted)?, keep(dir, PAIR, pair.as_bytes())?);
     Ok([
         format!("--trusted-ca-file={}", trusted.display()),
         format!("--client-cert-file={}", pair.display()),
         format!("--client-key-file={}", pair.display()),
     ])
+}
+
+/// True if etcd was started with the wrong CA bundle, and the kubelet has mounted the right one since.
+pub(crate) fn has_replaced_bundle(certificates: &Certificates, dir: &Path) -> bool {
+    let trusted = fs::read_to_string(dir.join(TRUSTED)).unwrap_or_default();
+    let is_wrong = |(_gateway, bundle): (&str, &str)| !certificates.expects(bundle.as_bytes());
+    trusted.split_once(END_OF_CERTIFICATE).is_some_and(is_wrong) && !certificates.are_outdated()
 }
 
 /// A certificate that never expires, followed by its key.
@@ -122,6 +131,27 @@ fn keep(dir: &Path, name: &str, content: &[u8]) -> anyhow::Result<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_bundle_is_replaced_only_by_the_expected_one_and_only_until_the_next_start() {
+        let dir = tempfile::tempdir().unwrap();
+        let certificates = Certificates::of_folder("db.ns.svc", dir.path()).trusting("ours");
+        let mounted = certificates.path(Certificate::Server, "ca.crt");
+        fs::create_dir(mounted.parent().unwrap()).unwrap();
+        let replaced_by = |bundle: &str| {
+            fs::write(&mounted, bundle).unwrap();
+            has_replaced_bundle(&certificates, dir.path())
+        };
+        let start = || prepare(&certificates, dir.path(), &[], None).unwrap();
+        assert!(!replaced_by("ours") && !replaced_by("foreign"));
+        start();
+        assert!(!replaced_by("foreign") && !replaced_by("the next"));
+        assert!(replaced_by("ours"));
+        start();
+        assert!(!replaced_by("ours"));
+        // The operator replaces the pod for the next bundle.
+        assert!(!replaced_by("the next"));
+    }
 
     #[test]
     fn tokens_are_signed_if_there_is_a_key_and_the_spec_chooses_nothing_else() {

@@ -1,4 +1,4 @@
-//! Certificates that are valid for minutes: a CA rotation is interrupted or held, or they expire.
+//! A CA rotation is interrupted or held, a CA bundle reaches a pod late, or the certificates expire.
 
 use std::collections::BTreeMap;
 
@@ -25,6 +25,12 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .alone()
     .within(2_400),
+    scenario!(
+        Hard,
+        "tls-late-bundle",
+        "etcd starts while a Secret has a foreign CA; once the Secret is repaired, it trusts its own CA again",
+        late_bundle
+    ),
     scenario!(
         Hard,
         "tls-expired",
@@ -98,14 +104,7 @@ async fn disturb(cluster: &Cluster<'_>) -> Result<()> {
     cx.step("kubectl delete pod demo-1, without an operator");
     cx.kubectl.run_line("delete pod demo-1").await?;
     cx.start_operator().await?;
-    cx.step("the certificate of another cluster in demo-server-tls and demo-agent-tls");
-    for name in ["server", "agent"] {
-        let line = format!("get secret other-{name}-tls -o jsonpath={{.data}}");
-        let data = cx.kubectl.run_line(&line).await?;
-        let patch = format!("{{\"data\":{data}}}");
-        let secret = format!("demo-{name}-tls");
-        cx.kubectl.run(&["patch", "secret", &secret, "-p", &patch]).await?;
-    }
+    swap_certificates(cx).await?;
     cx.kubectl
         .run_line("annotate etcdcluster demo note=look --overwrite")
         .await?;
@@ -122,6 +121,56 @@ async fn disturb(cluster: &Cluster<'_>) -> Result<()> {
     cx.step("kubectl delete secret demo-peer-tls");
     cx.kubectl.run_line("delete secret demo-peer-tls").await?;
     Ok(())
+}
+
+/// Puts the certificates and the CA of the cluster `other` into two Secrets of `demo`. Returns the Secrets' earlier data.
+async fn swap_certificates(cx: &Ctx) -> Result<Vec<(String, String)>> {
+    cx.step("the certificate of another cluster in demo-server-tls and demo-agent-tls");
+    let data = async |secret: &str| {
+        cx.kubectl
+            .run(&["get", "secret", secret, "-o", "jsonpath={.data}"])
+            .await
+    };
+    let mut earlier = Vec::new();
+    for name in ["server", "agent"] {
+        let secret = format!("demo-{name}-tls");
+        earlier.push((secret.clone(), data(&secret).await?));
+        set_data(cx, &secret, &data(&format!("other-{name}-tls")).await?).await?;
+    }
+    Ok(earlier)
+}
+
+async fn set_data(cx: &Ctx, secret: &str, data: &str) -> Result<()> {
+    let patch = format!("{{\"data\":{data}}}");
+    cx.kubectl
+        .run(&["patch", "secret", secret, "-p", &patch])
+        .await
+        .map(drop)
+}
+
+/// The kubelet can take 90 s to mount a repaired Secret, which is longer than the agent waits for it.
+async fn late_bundle(cx: &Ctx) -> Result<()> {
+    let (other, demo) = (cx.cluster("other").with_tls(), cx.cluster("demo").with_tls());
+    futures::try_join!(other.apply(1), demo.apply(1))?;
+    futures::try_join!(other.converged(1, secs(120)), demo.converged(1, secs(120)))?;
+    demo.put_data("before").await?;
+    cx.watch.status_may_be_stale(true);
+    let own = swap_certificates(cx).await?;
+    cx.kubectl.run_line("delete pod demo-0").await?;
+    until("etcd to start with the foreign CA", secs(120), async || {
+        let log = cx.kubectl.run_line("logs demo-0 -c agent").await?;
+        let waited = log.contains("has not mounted the current CA certificates");
+        ensure!(waited && log.contains("started etcd from the data"), "{log}");
+        Ok(())
+    })
+    .await?;
+    cx.step("the cluster's own certificates in both Secrets");
+    for (secret, data) in &own {
+        set_data(cx, secret, data).await?;
+    }
+    demo.converged(1, secs(180)).await?;
+    cx.watch.status_may_be_stale(false);
+    demo.check_data("before").await
 }
 
 async fn expired(cx: &Ctx) -> Result<()> {
