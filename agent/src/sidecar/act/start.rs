@@ -36,16 +36,7 @@ impl Executor {
             "the kubelet has not mounted the current CA certificates yet"
         );
         if let StartPlan::New { token, from_snapshot } = plan {
-            // The birth record is authoritative. It may hold the claim of an earlier attempt whose write appeared to
-            // fail.
-            let claim = FoundingClaim {
-                token: token.clone(),
-                cluster_id: HexId(founding_cluster_id(&member.observed.me.peer_url, token).0),
-            };
-            member.update_volume(|id| id.claim = Some(claim))?;
-            archive_uncommitted_wal(member)?;
-            let source = from_snapshot.then(|| self.restored_from(member)).transpose()?;
-            member.update_volume(|id| id.restored_from = source)?;
+            self.prepare_founding(member, token, *from_snapshot)?;
         }
         if let StartPlan::Existing { .. } = plan {
             for archive in opened(&mut member.volume)?.make_room(member.observed.database)? {
@@ -98,6 +89,19 @@ impl Executor {
             learner_places,
             restore,
         })?)
+    }
+
+    /// Records on the volume which cluster this seat bootstraps, and from what.
+    fn prepare_founding(&self, member: &mut LocalMember, token: &str, from_snapshot: bool) -> anyhow::Result<()> {
+        // The birth record is authoritative. It may hold the claim of an earlier attempt whose write appeared to fail.
+        let claim = FoundingClaim {
+            token: token.to_owned(),
+            cluster_id: HexId(founding_cluster_id(&member.observed.me.peer_url, token).0),
+        };
+        member.update_volume(|id| id.claim = Some(claim))?;
+        archive_uncommitted_wal(member)?;
+        let source = from_snapshot.then(|| self.restored_from(member)).transpose()?;
+        member.update_volume(|id| id.restored_from = source)
     }
 
     /// Describes the snapshot on the volume, and chooses the restored cluster's first revision.
