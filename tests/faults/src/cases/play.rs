@@ -142,13 +142,13 @@ async fn strike_and_heal(
     })
     .await?;
     outcome.healed = over.elapsed();
+    allowed.insert(after.cluster_id);
     if matches!(story, Story::Restore | Story::Recover | Story::Rollback) {
         restore::is_there(cluster, &templates.snapshot).await?;
     }
     if story == Story::Large {
         large::was_never_evicted(cluster, story.subject())?;
     }
-    allowed.insert(after.cluster_id);
     outcome.writes = check_writes(writer, cluster).await?;
     if let Some(before) = before {
         outcome.problems.extend(replaced(case, &before, &after));
