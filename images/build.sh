@@ -65,6 +65,8 @@ for part in "$@"; do
 	"${builder[@]}" build "${options[@]}" --target "$part" --tag "$image" "$context" >&2
 	if [[ $BUILDER == buildah ]]; then
 		"${builder[@]}" push --quiet "$image" "docker-archive:$file:$image"
+		# buildah 1.28 would take this image for the next build of the same programs, with its old labels.
+		"${builder[@]}" rmi "$image" >/dev/null
 	else
 		"$BUILDER" save --output "$file" "$image"
 	fi
