@@ -1,5 +1,7 @@
 //! Mutual TLS with the operator's own CA: which clients are accepted, CA rotation, and deleted Secrets.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, ensure};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -151,6 +153,10 @@ async fn authority(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
+/// The time within which pods serve with a repaired Secret. After an outage of the API server, a kubelet can need a minute to see
+/// the Secret, and 90 s more to mount it.
+pub(super) const REMOUNTED: Duration = secs(240);
+
 /// Runs `command`, and waits until every pod trusts only a new CA.
 pub(super) async fn replaced(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> Result<()> {
     let before = secret(cx, "demo-client-tls").await?;
@@ -169,7 +175,7 @@ pub(super) async fn replaced(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> 
         Ok(())
     })
     .await?;
-    cluster.converged(3, secs(120)).await?;
+    cluster.converged(3, REMOUNTED).await?;
     Ok(())
 }
 

@@ -7,7 +7,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde_json::json;
 
-use super::operator_ca::replaced;
+use super::operator_ca::{REMOUNTED, replaced};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
@@ -81,7 +81,7 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
     };
     let command = "annotate etcdcluster demo etcd.etcd.io/renew-ca=today";
     futures::try_join!(replaced(cx, &cluster, command), disturbances)?;
-    cluster.converged(3, secs(120)).await?;
+    cluster.converged(3, REMOUNTED).await?;
     cx.watch.status_may_be_stale(false);
     writer.finish(&cluster).await.map(drop)
 }
