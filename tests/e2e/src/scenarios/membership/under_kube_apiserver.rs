@@ -1,11 +1,13 @@
 //! A kube-apiserver that stores its objects in the cluster sees no failed request during scaling or a rollout.
 
 use anyhow::{Result, ensure};
+use serde_json::json;
 
 use crate::api_load::ApiLoad;
 use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::patch;
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -19,7 +21,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "unnoticed-rollout",
-        "every pod is replaced under an API server that keeps its objects in the cluster: no request fails",
+        "every pod is replaced, with assisted leader changes, under an API server that uses the cluster: no request fails",
         unnoticed_rollout
     )
     .alone(),
@@ -42,13 +44,11 @@ async fn unnoticed_scaling(cx: &Ctx) -> Result<()> {
 async fn unnoticed_rollout(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     cluster.create(3).await?;
+    // A rollout transfers leadership once, and by default etcd drops the writes that arrive meanwhile.
+    patch(&cluster, &json!({ "leaderChange": "Assisted" })).await?;
     let pods = cluster.pods().await?;
     let load = ApiLoad::start(&cluster).await?;
-    let patch = r#"{"spec":{"etcdOptions":["--heartbeat-interval=110"]}}"#;
-    cx.step("kubectl patch: other etcd options");
-    cx.kubectl
-        .run(&["patch", "etcdcluster", cluster.name(), "--type=merge", "-p", patch])
-        .await?;
+    patch(&cluster, &json!({ "etcdOptions": ["--heartbeat-interval=110"] })).await?;
     until("every pod to be replaced", secs(180), async || {
         let now = cluster.pods().await?;
         let old = pods
