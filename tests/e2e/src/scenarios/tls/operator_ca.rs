@@ -1,7 +1,5 @@
 //! Mutual TLS with the operator's own CA: which clients are accepted, CA rotation, and deleted Secrets.
 
-use std::time::Duration;
-
 use anyhow::{Context as _, Result, ensure};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -153,12 +151,14 @@ async fn authority(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// The time within which pods serve with a repaired Secret. After an outage of the API server, a kubelet can need a minute to see
-/// the Secret, and 90 s more to mount it.
-pub(super) const REMOUNTED: Duration = secs(240);
-
 /// Runs `command`, and waits until every pod trusts only a new CA.
 pub(super) async fn replaced(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> Result<()> {
+    rotated(cx, cluster, command).await?;
+    cluster.converged(3, secs(120)).await.map(drop)
+}
+
+/// Runs `command`, and waits until the cluster is `Ready` and the clients' Secret has only a new CA.
+pub(super) async fn rotated(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> Result<()> {
     let before = secret(cx, "demo-client-tls").await?;
     cx.kubectl.run_line(command).await?;
     until_every("another authority", secs(1_000), secs(2), async || {
@@ -174,9 +174,7 @@ pub(super) async fn replaced(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> 
         ensure!(object["status"]["phase"] == "Ready", "{}", object["status"]["phase"]);
         Ok(())
     })
-    .await?;
-    cluster.converged(3, REMOUNTED).await?;
-    Ok(())
+    .await
 }
 
 async fn secrets_lost(cx: &Ctx) -> Result<()> {

@@ -7,7 +7,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde_json::json;
 
-use super::operator_ca::{REMOUNTED, replaced};
+use super::operator_ca::rotated;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
@@ -80,8 +80,9 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
         anyhow::Ok(())
     };
     let command = "annotate etcdcluster demo etcd.etcd.io/renew-ca=today";
-    futures::try_join!(replaced(cx, &cluster, command), disturbances)?;
-    cluster.converged(3, REMOUNTED).await?;
+    futures::try_join!(rotated(cx, &cluster, command), disturbances)?;
+    // After an outage of the API server, a kubelet can need a minute to see a repaired Secret, and 90 s more to mount it.
+    cluster.converged(3, secs(240)).await?;
     cx.watch.status_may_be_stale(false);
     writer.finish(&cluster).await.map(drop)
 }
