@@ -1,10 +1,10 @@
-//! A kube-apiserver that stores its objects in the cluster sees no failed request during scaling or a rollout.
+//! A kube-apiserver that stores its objects in the cluster sees no failed request during scaling or an assisted rollout.
 
 use anyhow::{Result, ensure};
 use serde_json::json;
 
 use crate::api_load::ApiLoad;
-use crate::cluster::By;
+use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::steps::patch;
@@ -21,7 +21,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "unnoticed-rollout",
-        "every pod is replaced, with assisted leader changes, under an API server that uses the cluster: no request fails",
+        "rollouts under an API server that uses the cluster: only dropped writes fail, and with assisted leader changes none",
         unnoticed_rollout
     )
     .alone(),
@@ -41,14 +41,30 @@ async fn unnoticed_scaling(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
+/// The errors that docs/integrations/clients.md names for a write that arrives during a standard leadership transfer.
+const DROPPED: [&str; 2] = ["raft proposal dropped", "etcdserver: request timed out"];
+
 async fn unnoticed_rollout(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     cluster.create(3).await?;
-    // A rollout transfers leadership once, and by default etcd drops the writes that arrive meanwhile.
+    for failure in roll_out(&cluster, "--heartbeat-interval=110").await? {
+        let write = ["create", "patch", "delete"].map(|verb| format!(": {verb}: "));
+        ensure!(
+            write.iter().any(|verb| failure.contains(verb)) && DROPPED.iter().any(|error| failure.contains(error)),
+            "this is not a dropped write: {failure}"
+        );
+    }
     patch(&cluster, &json!({ "leaderChange": "Assisted" })).await?;
+    let failures = roll_out(&cluster, "--heartbeat-interval=120").await?;
+    ensure!(failures.is_empty(), "{} requests failed", failures.len());
+    Ok(())
+}
+
+/// Replaces every pod by setting an etcd option, and returns the API server's requests that failed meanwhile.
+async fn roll_out(cluster: &Cluster<'_>, option: &str) -> Result<Vec<String>> {
     let pods = cluster.pods().await?;
-    let load = ApiLoad::start(&cluster).await?;
-    patch(&cluster, &json!({ "etcdOptions": ["--heartbeat-interval=110"] })).await?;
+    let load = ApiLoad::start(cluster).await?;
+    patch(cluster, &json!({ "etcdOptions": [option] })).await?;
     until("every pod to be replaced", secs(180), async || {
         let now = cluster.pods().await?;
         let old = pods
@@ -59,7 +75,5 @@ async fn unnoticed_rollout(cx: &Ctx) -> Result<()> {
     })
     .await?;
     cluster.converged(3, secs(60)).await?;
-    let failures = load.finish(&cluster).await?;
-    ensure!(failures.is_empty(), "{} requests failed", failures.len());
-    Ok(())
+    load.finish(cluster).await
 }
