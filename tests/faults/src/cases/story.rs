@@ -270,23 +270,26 @@ impl Story {
         });
     }
 
-    /// The etcd of seat 3 stands at the door until the story ends.
-    fn keep_the_joiner_from_starting(self, cluster: &Rc<Cluster>) {
-        let caught = cluster
-            .gate
-            .trap(|passage| passage.from == Party::Seat(3) && passage.what.starts_with("start etcd"));
-        let cluster = cluster.clone();
-        tokio::task::spawn_local(async move {
-            if let Ok(caught) = caught.await {
-                cluster.kept.replace(Some(caught));
+    /// Holds every start of seat 3's etcd until the story ends. The launcher restarts an etcd that creates no WAL.
+    fn keep_the_joiner_from_starting(self, cluster: &Cluster) {
+        let gate = cluster.gate.clone();
+        let trap =
+            move || gate.trap(|passage| passage.from == Party::Seat(3) && passage.what.starts_with("start etcd"));
+        let mut next = trap();
+        cluster.kept.replace(Some(tokio::task::spawn_local(async move {
+            let mut held = Vec::new();
+            while let Ok(caught) = next.await {
+                held.push(caught);
+                next = trap();
             }
-        });
+        })));
     }
 
     /// Lets what hung go on, now that others have done its work.
     pub(crate) fn end(self, cluster: &Cluster) {
         if let Some(kept) = cluster.kept.take() {
-            kept.release(Verdict::Pass);
+            // A passage that nobody holds any more goes on.
+            kept.abort();
         }
         if self == Self::Promote
             && let Some(worker) = cluster.pod(3).ok().and_then(|pod| pod.worker())

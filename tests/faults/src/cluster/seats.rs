@@ -25,7 +25,7 @@ use crate::fake_kubernetes::objects::{Objects, PodEntry};
 use crate::fake_kubernetes::pod::{Pod, Spec};
 use crate::fake_kubernetes::{CLUSTER, DOMAIN, NAMESPACE, api};
 use crate::run::Kit;
-use crate::stage::gate::{Caught, Gate};
+use crate::stage::gate::Gate;
 use crate::stage::net::Net;
 use crate::stage::processes::Process;
 use crate::wait::{secs, until};
@@ -45,8 +45,8 @@ pub(crate) struct Cluster {
     pub(crate) volumes: RefCell<Volumes>,
     /// The members that no agent looks after, if the seats are to join some.
     pub(crate) elsewhere: RefCell<Vec<elsewhere::Member>>,
-    /// The passage that a story holds until its end.
-    pub(crate) kept: RefCell<Option<Caught>>,
+    /// The task that holds passages until the story ends.
+    pub(crate) kept: RefCell<Option<JoinHandle<()>>>,
     /// etcd's options in pods that start from now on, as the pod template has them.
     pub(crate) options: Cell<&'static str>,
     /// The kind of pods that start from now on.
