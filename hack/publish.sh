@@ -45,7 +45,8 @@ push_images() {
 		# Some releases of buildah exit with 0 and no message when the push fails, so the digest is the proof.
 		"push_with_$BUILDER" "$image" "$part" "$work" "${@#linux/}" >&2 || true
 		grep -qsxE 'sha256:[0-9a-f]{64}' "$work/digest" ||
-			die "cannot push to $REGISTRY. If it needs a password, run '$BUILDER login ${REGISTRY%%/*}' and try again"
+			die "cannot push to $REGISTRY. If it needs a password, run '$BUILDER login ${REGISTRY%%/*}' and try again." \
+				"For a private CA, see docs/getting-started/install.md#trust-a-private-ca"
 		set_image "$part" "$image@$(<"$work/digest")"
 	done
 	rm -rf "$work"
@@ -60,7 +61,7 @@ push_with_buildah() {
 	done
 	"${buildah[@]}" manifest push --quiet --all --format oci --digestfile "$3/digest" "$2" "docker://$1"
 	# This prints the registry's error.
-	[[ -s $3/digest ]] || "${buildah[@]}" manifest inspect "docker://$1" >/dev/null
+	[[ -s $3/digest ]] || "${buildah[@]}" manifest inspect "$1" >/dev/null
 }
 
 push_with_podman() {

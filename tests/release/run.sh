@@ -61,6 +61,7 @@ test_deploy() {
 	refused "set REGISTRY" make deploy REGISTRY=
 	refused "without https://" make deploy "REGISTRY=https://$REGISTRY"
 	refused "must name a Secret" make deploy "REGISTRY=$REGISTRY" PULL_SECRET=registry
+	refused "unauthorized" make deploy "REGISTRY=$REGISTRY"
 	refused "buildah login $host" make deploy "REGISTRY=$REGISTRY"
 	buildah login --username "$USER_NAME" --password-stdin "$host" <<<"$PASSWORD"
 	refused "set PULL_SECRET" make deploy "REGISTRY=$REGISTRY" TIMEOUT=15s
