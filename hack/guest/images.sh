@@ -8,6 +8,7 @@ survey_images() {
 	find_platforms
 	if [[ -n ${REGISTRY:-} ]]; then
 		need_registry
+		[[ -n $PULL ]] || say "PULL_SECRET is not set, so the nodes must be able to pull from $REGISTRY without one"
 	else
 		node=$(kc get nodes --output json | jq '.items[0]')
 		kind=$(jq -r '.spec.providerID // "" | select(startswith("kind://")) | split("/")[3]' <<<"$node")

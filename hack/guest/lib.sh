@@ -41,7 +41,8 @@ survey() {
 	kc auth can-i --quiet create namespaces --all-namespaces || die "your user may not create namespaces in context $CONTEXT"
 	need_storage_class
 	[[ -z $PULL ]] || pull_secret >/dev/null ||
-		die "PULL_SECRET=$PULL_SECRET must name a Secret of the type docker-registry, as NAMESPACE/NAME"
+		die "PULL_SECRET=$PULL_SECRET must name a Secret of the type docker-registry, as NAMESPACE/NAME." \
+			"Create it with 'kubectl create secret docker-registry'"
 	survey_operator
 }
 

@@ -70,6 +70,7 @@ start_operator() {
 		.imagePullSecrets = [{name: $pull} | select(.name != "")]
 		| (.containers[0].env[] | select(.name == "MUSTER_NAMESPACES")) |= {name, value: ($watched | split(" ") | join(","))}) end' <<<"$objects" |
 		apply_in "$NAMESPACE"
+	say "waiting for the operator (at most ${TIMEOUT:-180s})"
 	kc --namespace "$NAMESPACE" rollout status deployment muster-operator --timeout "${TIMEOUT:-180s}" >&2 || did_not_start "the operator"
 }
 

@@ -156,7 +156,7 @@ fn print_summary(outcomes: &[Outcome]) -> bool {
     }
     if let Some(latest) = outcomes.iter().max_by_key(|outcome| outcome.lag) {
         let (lag, title) = (latest.lag.as_secs_f64(), &latest.title);
-        println!("\nno status said more than was true for longer than {lag:.1} s ({title})");
+        println!("\nthe longest that a status overstated a cluster's health: {lag:.1} s ({title})");
     }
     let failed = outcomes.iter().filter(|outcome| !outcome.problems.is_empty()).count();
     println!();

@@ -162,7 +162,7 @@ impl Selection {
         let (name, suffix) = split.map_or((title, None), |(name, suffix)| (name, Some(suffix)));
         let (_, scenario) = scenarios::all()
             .find(|(_, scenario)| scenario.name == name)
-            .with_context(|| format!("there is no scenario {name}; `muster-e2e list` prints them"))?;
+            .with_context(|| format!("there is no scenario {name}; `make e2e-list` prints them"))?;
         Ok(self.item(scenario, suffix))
     }
 

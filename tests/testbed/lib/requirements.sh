@@ -22,7 +22,8 @@ KERNEL_FEATURES=(
 
 need_root() {
 	[[ $(uname -s) == Linux ]] || die "the test cluster needs Linux: it is made of network namespaces and cgroups"
-	((EUID == 0)) || die "the test cluster needs root for namespaces, mounts and cgroups. Run: sudo -E env \"PATH=\$PATH\" make TARGET"
+	((EUID == 0)) || die "the test cluster needs root for namespaces, mounts and cgroups: put 'sudo -E env \"PATH=\$PATH\"' before the command." \
+		"For a cluster of your own, add CONTEXT=NAME to 'make demo', 'make e2e' or 'make clean-up'"
 }
 
 # Installs and loads what it can, and exits with a list of the rest.
