@@ -7,8 +7,8 @@ use crate::api_load::ApiLoad;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::replace::roll_out;
 use crate::scenarios::shared::steps::patch;
-use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
@@ -47,7 +47,7 @@ const DROPPED: [&str; 2] = ["raft proposal dropped", "etcdserver: request timed 
 async fn unnoticed_rollout(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     cluster.create(3).await?;
-    for failure in roll_out(&cluster, "--heartbeat-interval=110").await? {
+    for failure in failures_in_rollout(&cluster, 1).await? {
         let write = ["create", "patch", "delete"].map(|verb| format!(": {verb}: "));
         ensure!(
             write.iter().any(|verb| failure.contains(verb)) && DROPPED.iter().any(|error| failure.contains(error)),
@@ -55,25 +55,14 @@ async fn unnoticed_rollout(cx: &Ctx) -> Result<()> {
         );
     }
     patch(&cluster, &json!({ "leaderChange": "Assisted" })).await?;
-    let failures = roll_out(&cluster, "--heartbeat-interval=120").await?;
+    let failures = failures_in_rollout(&cluster, 2).await?;
     ensure!(failures.is_empty(), "{} requests failed", failures.len());
     Ok(())
 }
 
-/// Replaces every pod by setting an etcd option, and returns the API server's requests that failed meanwhile.
-async fn roll_out(cluster: &Cluster<'_>, option: &str) -> Result<Vec<String>> {
-    let pods = cluster.pods().await?;
+/// The API server's requests that fail while every pod is replaced.
+async fn failures_in_rollout(cluster: &Cluster<'_>, round: u32) -> Result<Vec<String>> {
     let load = ApiLoad::start(cluster).await?;
-    patch(cluster, &json!({ "etcdOptions": [option] })).await?;
-    until("every pod to be replaced", secs(180), async || {
-        let now = cluster.pods().await?;
-        let old = pods
-            .iter()
-            .find(|(name, pod)| now.get(*name).is_none_or(|other| other.uid == pod.uid));
-        ensure!(old.is_none(), "not yet {old:?}");
-        Ok(())
-    })
-    .await?;
-    cluster.converged(3, secs(60)).await?;
+    roll_out(cluster, round).await?;
     load.finish(cluster).await
 }
