@@ -87,6 +87,7 @@ reasons! {
     BirthRecordRestored: AgentEvent, "The birth record was missing, and an agent re-created it.";
     CARotated: OperatorEvent, "A CA rotation is complete: only the new CA is trusted.";
     CARotationHeld: Condition OperatorEvent, "A CA rotation is on hold because spec.tls.holdRotation is set.";
+    CannotServe: Seat, "etcd is running but completes no linearizable read. The message says whether the other voters serve.";
     CatchingUp: Seat, "The learner is replicating the log and has not caught up with the leader yet.";
     CertificateUnusable: Condition OperatorEvent, "A certificate that you or cert-manager provide is missing or invalid.";
     CertificatesExpiring: Condition OperatorEvent, "Certificates were not renewed on time and will expire soon.";
@@ -104,6 +105,7 @@ reasons! {
     DataSetAside: AgentEvent, "Data that etcd must not start from again was set aside.";
     DatabaseFull: Condition OperatorEvent, "The database has reached its space quota, and etcd rejects writes.";
     DatabaseNearlyFull: Condition OperatorEvent, "Less than 20% of the database's space quota is left.";
+    DiskStalled: Seat, "The disk hangs: a small write to the volume does not complete.";
     Downgrading: Seat, "An etcd downgrade is in progress; no member can join until it finishes.";
     EtcdDoesNotStart: Seat Condition, "etcd repeatedly exits in the same way before it serves requests.";
     EtcdNotAnswering: Seat, "etcd is running but not responding.";
@@ -208,6 +210,7 @@ reasons! {
     ShrinkStarted: OperatorEvent, "A scale-down has started: members leave first, and then their pods terminate.";
     ShrinkWaiting: Condition, "A scale-down is waiting for the remaining seats to become ready.";
     Shrinking: Condition, "A scale-down is in progress: members are leaving before their pods terminate.";
+    SickMemberRestarted: AgentEvent, "etcd was restarted to release its clients, because it could not serve while a quorum of the other voters did.";
     SizeAdopted: OperatorEvent, "The StatefulSet was scaled directly, and its replica count was copied to spec.size.";
     SlowDisk: Condition OperatorEvent, "A member's WAL fsyncs have been taking 50 ms or more on average.";
     SlowLeaderReplaced: AgentEvent, "A leader with a slow disk transferred leadership to a member with a faster one.";
@@ -240,7 +243,7 @@ reasons! {
     VolumeLocked: Seat, "Another pod of the same seat holds the lock on the volume.";
     VolumeLost: Seat, "The write-ahead log is missing from the volume, so the seat rejoins as a new member.";
     VolumeTerminating: Condition OperatorEvent, "A member's PVC is being deleted, and its data is lost when the pod terminates.";
-    VolumeUnreadable: Seat, "The volume cannot be read.";
+    VolumeUnreadable: Seat, "The volume cannot be read, or returns I/O errors.";
     VolumesGrowing: Condition OperatorEvent, "Volumes are being expanded to spec.storage.size, one at a time.";
     VolumesOutdated: Condition OperatorEvent, "The spec asks for smaller volumes or a different StorageClass, which applies when a member is replaced.";
     WaitingForDeletion: Condition, "An object from an earlier cluster is still being deleted.";

@@ -335,6 +335,7 @@ mod tests {
             data_hashes: Vec::new(),
             disk: None,
             room: None,
+            restarted_seconds_ago: None,
             adoptable_revision: None,
             highest_revision: None,
         }

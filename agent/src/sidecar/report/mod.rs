@@ -252,6 +252,7 @@ impl Reporter {
             defragmentation: facts.maintenance.space.defrag_message(),
             data_hashes: facts.maintenance.data_hashes(),
             disk: Some(facts.maintenance.disk_report()),
+            restarted_seconds_ago: None,
             room: facts.maintenance.space.room().cloned(),
         }
     }

@@ -23,6 +23,7 @@ use crate::crd::logs::{LogFormat, LogLevel};
 use crate::crd::network::Network;
 use crate::crd::rules;
 use crate::crd::sizes::MAX_SIZE;
+use crate::crd::sick_member::SickMemberPolicy;
 use crate::crd::slow_disk::SlowDiskPolicy;
 use crate::crd::status::EtcdClusterStatus;
 use crate::crd::template::{
@@ -220,6 +221,10 @@ pub struct EtcdClusterSpec {
     /// What the agents do when the leader's disk is slow.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slow_disk_policy: Option<SlowDiskPolicy>,
+
+    /// What an agent does when its member is running but cannot serve.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sick_member_policy: Option<SickMemberPolicy>,
 
     /// How etcd's leader changes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -450,6 +455,7 @@ impl EtcdClusterSpec {
             early_compaction: EarlyCompaction::default(),
             defragmentation: None,
             slow_disk_policy: None,
+            sick_member_policy: None,
             leader_change: None,
             healing: None,
             revision_scale: None,

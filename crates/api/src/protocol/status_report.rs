@@ -14,8 +14,8 @@ pub const CLUSTER_PATH: &str = "/cluster";
 ///
 /// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,
 /// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds`, `settled_voters`,
-/// `disk` and `room`, and they compare `data_hashes`. The other fields are informational, so a report from another release is valid
-/// without them.
+/// `disk`, `room`, `restarted_seconds_ago` and the reason `DiskStalled`, and they compare `data_hashes`. The other fields are
+/// informational, so a report from another release is valid without them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StatusReport {
@@ -121,6 +121,9 @@ pub struct StatusReport {
     /// The member's room for its Raft log; absent with a small database, or with an agent of an earlier release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub room: Option<RoomReport>,
+    /// Seconds since the agent last restarted etcd because it could not serve.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restarted_seconds_ago: Option<u64>,
 }
 
 /// Whether a member's volume and memory can take the Raft log of more writes.

@@ -85,6 +85,9 @@ pub const EARLY_COMPACTION: &str = "etcd.etcd.io/early-compaction";
 /// Annotation: `Report` if a leader with a slow disk is to remain the leader.
 pub const SLOW_DISK_POLICY: &str = "etcd.etcd.io/slow-disk-policy";
 
+/// Annotation: `Report` if a member that cannot serve is not to be restarted.
+pub const SICK_MEMBER_POLICY: &str = "etcd.etcd.io/sick-member-policy";
+
 /// Annotation: `Assisted` if the agents may start elections through etcd's peer port.
 pub const LEADER_CHANGE: &str = "etcd.etcd.io/leader-change";
 
@@ -124,6 +127,7 @@ pub const ANNOTATIONS: &[&str] = &[
     DEFRAGMENTATION,
     EARLY_COMPACTION,
     SLOW_DISK_POLICY,
+    SICK_MEMBER_POLICY,
     LEADER_CHANGE,
     PREDECESSORS,
     DIFFERING,

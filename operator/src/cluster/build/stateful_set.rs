@@ -15,7 +15,7 @@ use muster_api::protocol::names::CLAIM_TEMPLATE;
 use muster_api::protocol::workload::{
     AGENT_IMAGE, ANNOTATIONS, APPLIED_REPLICAS, APPLIED_SIZE, AUTH, BACKUP_ASKED, CERTIFICATES, DEFRAGMENTATION,
     DOWNGRADE, EARLY_COMPACTION, LEADER_CHANGE, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK,
-    SLOW_DISK_POLICY, VERSION,
+    SICK_MEMBER_POLICY, SLOW_DISK_POLICY, VERSION,
 };
 
 use super::{metadata, pvc_metadata, selector};
@@ -82,6 +82,8 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
         annotations.extend(early.map(|text| (EARLY_COMPACTION.to_owned(), text.to_owned())));
         let change = cluster.spec.leader_change.text();
         annotations.extend(change.map(|text| (LEADER_CHANGE.to_owned(), text.to_owned())));
+        let sick = cluster.spec.sick_member_policy.text();
+        annotations.extend(sick.map(|text| (SICK_MEMBER_POLICY.to_owned(), text.to_owned())));
         let policy = cluster.spec.slow_disk_policy.text();
         annotations.extend(policy.map(|text| (SLOW_DISK_POLICY.to_owned(), text.to_owned())));
         metadata.annotations.get_or_insert_default().extend(annotations);
@@ -160,6 +162,7 @@ mod tests {
     use muster_api::crd::cluster::{EtcdClusterSpec, Retention};
     use muster_api::crd::defragmentation::Defragmentation;
     use muster_api::crd::leader_change::LeaderChange;
+    use muster_api::crd::sick_member::SickMemberPolicy;
     use muster_api::crd::slow_disk::SlowDiskPolicy;
     use muster_api::protocol::workload::Shrink;
 
@@ -193,6 +196,15 @@ mod tests {
         assert_eq!(set.annotations()[APPLIED_REPLICAS], "5");
         assert_eq!(set.annotations()[SHRINK], "5->3");
         assert_eq!(set.spec.unwrap().replicas, Some(5));
+    }
+
+    #[test]
+    fn sick_members_are_restarted_by_default_and_turning_that_off_replaces_no_pods() {
+        let with = |policy| set(&plan(3, None), |spec| spec.sick_member_policy = policy);
+        let (on, off) = (with(None), with(Some(SickMemberPolicy::Report)));
+        assert_eq!(SickMemberPolicy::of(&on), SickMemberPolicy::Restart);
+        assert_eq!(SickMemberPolicy::of(&off), SickMemberPolicy::Report);
+        assert!(off.spec == on.spec && !same(&off, &on) && !same(&on, &off));
     }
 
     #[test]
