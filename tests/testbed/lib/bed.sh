@@ -74,6 +74,8 @@ remember_sysctls() {
 down() {
 	local mount
 	need_root
+	# A process that waits for a frozen file system cannot be killed.
+	thaw_disks
 	cgroup_kill "" || true
 	kill_recorded
 	[[ -f $STATE/sysctls ]] && sysctl -q -p "$STATE/sysctls" >/dev/null

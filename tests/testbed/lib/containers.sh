@@ -34,12 +34,16 @@ container_pids() {
 	{ find "$top/$PREFIX" -type d -name "$1" -exec find {} -name cgroup.procs \; 2>/dev/null || true; } | xargs -r cat
 }
 
-# signal_container NAMESPACE/POD CONTAINER SIGNAL [main]
+# signal_container NAMESPACE/POD CONTAINER SIGNAL [all|main|PROGRAM]
 signal_container() {
 	local found id pid
 	found=$(find_container "$1" "$2") || exit 1
 	read -r _ id pid <<<"$found"
-	[[ ${4:-} == main ]] || pid=$(container_pids "$id")
+	case ${4:-all} in
+	main) ;;
+	all) pid=$(container_pids "$id") ;;
+	*) pid=$(container_pids "$id" | grep -xFf <(pgrep --exact "$4")) || die "$4 does not run in container $2 of pod $1" ;;
+	esac
 	# shellcheck disable=SC2086 # one argument per process
 	kill -"${3#SIG}" $pid
 }

@@ -9,6 +9,7 @@ fault() {
 	heal) heal_traffic "$@" ;;
 	heal-all)
 		heal_all
+		thaw_disks
 		heal_slow_disks
 		;;
 	count) count_packets "$@" ;;
@@ -16,16 +17,20 @@ fault() {
 	list)
 		show_faults
 		show_slow_disks
+		show_hung_disks
 		;;
 	kill-node) for_node kill_node "$@" ;;
 	start-node) for_node start_node "$@" ;;
 	freeze-node) for_node cgroup_freeze "$@" ;;
 	thaw-node) for_node cgroup_thaw "$@" ;;
-	stop) signal_container "$(need "${1:-}")" "$(need "${2:-}")" STOP ;;
+	stop) signal_container "$(need "${1:-}")" "$(need "${2:-}")" STOP "${3:-all}" ;;
 	cont) signal_container "$(need "${1:-}")" "$(need "${2:-}")" CONT ;;
 	kill) kill_container "$@" ;;
 	slow-disk) slow_disk "$@" ;;
 	fast-disk) fast_disk "$@" ;;
+	hang-disk) hang_disk "$@" ;;
+	thaw-disk) split_pod "${1:-}" && thaw_disks "$1" ;;
+	fail-disk) fail_disk "$@" ;;
 	clock) shift_clock "$@" ;;
 	api-down) kill_daemon apiserver ;;
 	api-up)
