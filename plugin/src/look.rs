@@ -53,12 +53,15 @@ pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLo
         zones,
         figures: figures.collect(),
     };
-    let detail = ClusterDetail {
+    let mut detail = ClusterDetail {
         cluster: ClusterLine::of(&cluster, set.as_ref()),
         seats: seats(&cluster, &names, &pods, &asked),
         conditions: cluster.status.clone().unwrap_or_default().conditions,
         users: cluster.status.clone().unwrap_or_default().users,
     };
+    if let Some(leader) = detail.seats.iter().find(|seat| seat.role == Some("Leader")) {
+        detail.cluster.leader = Some(leader.name.clone());
+    }
     Ok(ClusterLook {
         cluster,
         names,

@@ -203,7 +203,7 @@ pub(crate) fn ensure_spare(shown: &ClusterDetail, spared: &str, voters: &[String
         );
         return Ok(());
     }
-    let is_up = |seat: &SeatLine| seat.name == spared && seat.pod == "Ready";
+    let is_up = |seat: &SeatLine| seat.name == spared && seat.pod == "Ready" && !seat.disk_hangs();
     let only_voters = !voters.is_empty() && !shown.seats.iter().any(is_up);
     let counts = |seat: &SeatLine| seat.name != spared && (!only_voters || voters.contains(&seat.name));
     ensure_serving(shown, counts, only_voters)
@@ -216,6 +216,7 @@ fn ensure_serving(shown: &ClusterDetail, counts: impl Fn(&SeatLine) -> bool, may
         let why = match &seat.etcd {
             _ if !counts(seat) => return None,
             _ if number >= size && !may_be_unwanted => "is being removed by a scale-down".into(),
+            _ if seat.disk_fault.is_some() => "has a hung or failing disk".into(),
             _ if seat.pod != "Ready" => format!("is not ready (its pod is {})", seat.pod),
             None => match &seat.unanswered {
                 Some(error) => format!("is not responding ({error})"),

@@ -1,6 +1,7 @@
 //! `doctor`: checks a cluster for known problems. The exit code reflects the worst finding.
 
 mod checks;
+mod disks;
 mod services;
 mod suggestions;
 mod zones;
@@ -123,7 +124,16 @@ mod tests {
     use super::checks::tests::examined;
     use super::*;
     use crate::view::golden::golden;
-    use crate::view::tests::{detail_of, healthy, troubled};
+    use crate::view::tests::{detail_of, healthy, hung, troubled};
+
+    #[test]
+    fn a_hung_disk_is_the_only_problem_and_the_network_is_not_blamed() {
+        let found = examined(&hung(), |detail| detail.seats[0].unanswered = Some("timed out".into()));
+        let shown = text(&detail_of(&hung()), &found);
+        for once in ["Problem", "PVC data-db-0 on node node-0", "kubectl muster replace"] {
+            assert_eq!(shown.matches(once).count(), 1, "{once}: {shown}");
+        }
+    }
 
     #[test]
     fn each_message_and_each_piece_of_advice_is_printed_once() {

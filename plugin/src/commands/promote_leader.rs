@@ -40,7 +40,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &PromoteLeaderArgumen
     print(&format!("Leadership was transferred from {from} to {seat}.\n"))
 }
 
-/// The seat whose member reports that it is the leader.
+/// The seat whose member is the leader of the highest term.
 ///
 /// # Errors
 /// No responding member is the leader.
@@ -66,6 +66,11 @@ pub(crate) async fn hand_on(kubernetes: &ApiAccess, look: &ClusterLook, to: &str
         .iter()
         .find(|seat| seat.name == to)
         .context("no such seat")?;
+    ensure!(
+        target.disk_fault.is_none(),
+        "{to} cannot become the leader: {}",
+        target.why
+    );
     let unanswered = target.unanswered.as_deref().unwrap_or("etcd is not running");
     let figures = target.etcd.as_ref();
     let figures =

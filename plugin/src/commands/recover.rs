@@ -7,11 +7,11 @@ use clap::Args;
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Patch, PatchParams};
-use muster_api::HexId;
 use muster_api::crd::status::{SeatPhase, SeatStatus};
 use muster_api::gate::{Act, Holders};
 use muster_api::protocol::birth::{BirthRecord, Claim, Founding, key};
 use muster_api::protocol::image::{ETCDUTL, GUIDE};
+use muster_api::{HexId, Reason};
 use serde_json::json;
 
 use super::why::{ANSWER, seat_name};
@@ -106,11 +106,17 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
     ))
 }
 
-/// Deletes the pods that still serve the cluster which the recovery from `founder` has abandoned.
+/// Deletes the pods that can still serve the cluster which the recovery from `founder` has abandoned.
 async fn end_abandoned(kubernetes: &ApiAccess, look: &ClusterLook, founder: &str, serving: &[String]) -> Result<()> {
     // The birth record has just confirmed the successor, and no other seat has its data yet.
     let holders = Holders::Founder(look.names.seat_of_pod(founder).context("no such seat")?);
-    for seat in serving.iter().filter(|left| *left != founder) {
+    // Members whose disks return could otherwise form a quorum again.
+    let hung = look.detail.seats.iter().filter(|seat| seat.disk_hangs());
+    for seat in serving
+        .iter()
+        .chain(hung.map(|seat| &seat.name))
+        .filter(|left| *left != founder)
+    {
         let seat = look.names.seat_of_pod(seat).context("no such seat")?;
         let permits = gate::permit(look, holders, &Default::default(), Act::EndPod(seat))?;
         gate::delete(kubernetes, permits.pod.as_ref()).await?;
@@ -128,7 +134,7 @@ async fn plan(kubernetes: &ApiAccess, arguments: &RecoverArguments, show: fn(&st
             let seat = seat_name(&look, seat)?;
             let found = survivors.iter().find(|survivor| survivor.seat == seat);
             found.with_context(|| {
-                format!("cannot recover from {seat}: it has no data, or has not reported a lost quorum yet")
+                format!("cannot recover from {seat}: it has no data, its disk hangs, or it has not reported a lost quorum yet")
             })?
         }
         None => most_complete(&survivors).with_context(|| {
@@ -191,6 +197,7 @@ fn serving(shown: &ClusterDetail, is_release: bool, force: bool) -> Result<Vec<S
     let seats = shown
         .seats
         .iter()
+        .filter(|seat| !seat.disk_hangs())
         .filter(|seat| seat.etcd.as_ref().map_or(is_release && seat.pod == "Ready", follows));
     let serving: Vec<_> = seats.map(|seat| seat.name.clone()).collect();
     ensure!(
@@ -202,9 +209,10 @@ fn serving(shown: &ClusterDetail, is_release: bool, force: bool) -> Result<Vec<S
     Ok(serving)
 }
 
-/// The seats that report a lost quorum, with their Raft log positions.
+/// The seats that report a lost quorum and can write, with their Raft log positions.
 async fn survivors(kubernetes: &ApiAccess, look: &ClusterLook) -> Vec<Survivor> {
     let seats = look.cluster.status.iter().flat_map(|status| &status.seats);
+    let seats = seats.filter(|seat| seat.reason != Reason::DiskStalled.name());
     let survivor = async |(seat, outage): (String, String)| Survivor {
         progress: progress(kubernetes, &seat, ANSWER).await.ok(),
         seat,
@@ -348,6 +356,15 @@ mod tests {
             serving(&shown, true, false).is_err(),
             "a ready member that rejects the password"
         );
+    }
+
+    #[test]
+    fn members_with_hung_disks_are_no_quorum_although_they_remember_a_leader() {
+        let example = healthy()
+            .reporting(0, "DiskStalled", "")
+            .reporting(1, "DiskStalled", "");
+        let shown = detail_of(&example.following(2, 0, 4));
+        assert!(serving(&shown, false, false).unwrap().is_empty());
     }
 
     #[test]

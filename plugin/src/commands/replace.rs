@@ -16,9 +16,11 @@ use super::promote_leader::{hand_on, leader};
 use super::why::seat_name;
 use crate::confirm::confirm;
 use crate::gate;
+use crate::kubectl::Kubectl;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look};
 use crate::output::{print, tell};
+use crate::view::seat::SeatLine;
 
 /// Replace a seat's volume and member
 ///
@@ -26,8 +28,8 @@ use crate::output::{print, tell};
 /// and a new member replicates it from the others. All other members must be healthy: in a cluster of 3, another failure
 /// during the replacement loses the quorum.
 ///
-/// If the node is down or the pod cannot be scheduled, the agents first remove the member, and the operator then deletes the
-/// PVC and the pod. See docs/guides/healing.md.
+/// If the disk hangs, the node is down or the pod cannot be scheduled, the agents first remove the member, and the operator
+/// then deletes the PVC and the pod. See docs/guides/healing.md.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -134,12 +136,13 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         };
         (look, permits) = renewed.await.with_context(|| format!("cannot replace {seat}"))?;
     }
+    yield_leadership(kubernetes, &look, &seat).await?;
     match way {
         Way::Order(order) => {
             let written = order::write(kubernetes, &look.names, &order).await;
             written.with_context(|| format!("cannot replace {seat}"))?;
             tell(&format!(
-                "Ordered the replacement. If {seat} stays silent for 1 min, the agents remove its member, and the \
+                "Ordered the replacement. Unless {seat} returns within 1 min, the agents remove its member, and the \
                  operator deletes its volume"
             ));
         }
@@ -158,29 +161,78 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
     ))
 }
 
-/// Deletes the seat's PVC and pod. The next pod replaces the member itself.
-async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, permits: &Permits) -> Result<()> {
-    // The new member gets the leader's data, so a corrupt one must not lead.
+/// Transfers leadership away from the seat. The new member gets the leader's data, so a corrupt one must not lead either.
+async fn yield_leadership(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str) -> Result<()> {
     let must_yield = |name: &str| name == seat || look.detail.is_sound(name) == Some(false);
     if let Some(leader) = leader(look).ok().filter(|leader| must_yield(&leader.name))
         && let Some(next) = successor(&look.detail)
     {
         tell(&format!("Transferring leadership from {} to {next}", leader.name));
-        hand_on(kubernetes, look, &next).await?;
+        let transfer = hand_on(kubernetes, look, &next).await;
+        // With a faulty disk, etcd starts the election but never learns its result.
+        if leader.disk_fault.is_none() {
+            transfer?;
+        }
     }
+    Ok(())
+}
+
+/// Deletes the seat's PVC and pod. The next pod replaces the member itself.
+async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, permits: &Permits) -> Result<()> {
     // Kubernetes keeps a PVC that is in use until its pod has terminated.
     gate::delete(kubernetes, permits.pvc.as_ref()).await?;
     gate::delete(kubernetes, permits.pod.as_ref()).await?;
-    let silent = look
-        .detail
-        .seats
-        .iter()
-        .find(|line| line.name == seat && line.etcd.is_none());
-    if let Some(node) = silent.and_then(|line| line.node.as_ref()) {
-        tell(&format!(
-            "If node {node} is permanently lost, the pod stays Terminating until you run `{}`",
-            kubernetes.kubectl.command(&format!("delete node {node}"))
-        ));
+    let line = look.detail.seats.iter().find(|line| line.name == seat);
+    if let Some(step) = line.and_then(|line| remaining_step(line, &look.kubectl)) {
+        tell(&step);
     }
     Ok(())
+}
+
+/// What is left to do if the seat's deleted pod may not terminate.
+fn remaining_step(seat: &SeatLine, kubectl: &Kubectl) -> Option<String> {
+    let (name, node) = (&seat.name, seat.node.as_ref()?);
+    let force = kubectl.command(&format!("delete pod {name} --force"));
+    if seat.disk_hangs() {
+        return Some(format!(
+            "{name} cannot terminate while its disk hangs. To finish the replacement, run `{force}`"
+        ));
+    }
+    (seat.etcd.is_none() && seat.disk_fault.is_none()).then(|| {
+        format!(
+            "If {name} stays Terminating, check node {node}. If the node is Ready, the disk may hang: run `{force}`. \
+             If the node is permanently lost, run `{}`",
+            kubectl.command(&format!("delete node {node}"))
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::view::tests::{detail_of, healthy, hung};
+
+    #[test]
+    fn the_node_of_a_faulty_disk_is_not_to_be_deleted() {
+        let step = |reason| {
+            let mut example = healthy().reporting(0, reason, "");
+            example.asked.figures.clear();
+            remaining_step(&detail_of(&example).seats[0], &Kubectl::new("apps"))
+        };
+        let hung = step("DiskStalled").unwrap();
+        assert!(
+            hung.contains("delete pod db-0 --force") && !hung.contains("node"),
+            "{hung}"
+        );
+        assert_eq!(step("VolumeUnreadable"), None);
+        assert!(step("Serving").unwrap().contains("delete node node-0"));
+    }
+
+    #[test]
+    fn no_other_member_is_replaced_while_the_disk_of_a_ready_pod_hangs() {
+        let mut shown = detail_of(&hung());
+        shown.seats[0].pod = "Ready".into();
+        assert!(ensure_spare(&shown, "db-0", &[]).is_ok());
+        assert!(ensure_spare(&shown, "db-2", &[]).is_err());
+    }
 }

@@ -91,7 +91,8 @@ fn choose(names: &Names, answers: Vec<(String, Result<Figures>)>, kubectl: &Kube
             Err(error) => refusals.push(format!("{error:#}")),
         }
     }
-    match voters.into_iter().min() {
+    // Ready pods come first, and a member with a hung disk still responds.
+    match voters.into_iter().min_by_key(|(leads, _)| *leads) {
         Some((_, chosen)) => Ok(chosen),
         None => bail!("no member of {names} can provide a snapshot: {}", refusals.join("; ")),
     }

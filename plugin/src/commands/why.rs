@@ -52,7 +52,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &WhyArguments) -> Res
     };
     let seats = look.detail.seats.iter();
     let seats = seats.filter(|seat| wanted.as_ref().is_none_or(|wanted| seat.name == *wanted));
-    let seats = join_all(seats.map(|seat| state(kubernetes, seat))).await;
+    let seats = join_all(seats.map(|seat| state(kubernetes, seat, &look.detail.seats))).await;
     let mut told = match wanted {
         Some(_) => vec![],
         None => of_cluster(&look.detail),
@@ -88,19 +88,22 @@ pub(crate) fn seat_name(look: &ClusterLook, text: &str) -> Result<String> {
 }
 
 /// A seat's state as its agent reports it now, or as last published if the agent does not respond.
-async fn state(kubernetes: &ApiAccess, seat: &SeatLine) -> Waiting {
+async fn state(kubernetes: &ApiAccess, seat: &SeatLine, seats: &[SeatLine]) -> Waiting {
     if seat.pod == "Missing" {
         return published(seat, "the pod does not exist".into());
     }
     match forward::report(kubernetes, &seat.name, ANSWER).await {
-        Ok(report) => Waiting {
-            subject: seat.name.clone(),
-            state: report.phase.name().to_owned(),
-            reason: report.reason,
-            since: report.since.parse().ok(),
-            sentence: report.why,
-            remedy: None,
-        },
+        Ok(report) => {
+            let (reason, sentence) = seat.in_context(&report.reason, &report.why, seats);
+            Waiting {
+                subject: seat.name.clone(),
+                state: report.phase.name().to_owned(),
+                reason,
+                since: report.since.parse().ok(),
+                sentence,
+                remedy: None,
+            }
+        }
         Err(error) if seat.why.is_empty() => published(seat, format!("the agent is unreachable: {error:#}")),
         Err(error) => published(
             seat,

@@ -44,11 +44,13 @@ pub(crate) fn explain(shown: &ClusterDetail, waits: &[Waiting], kubectl: &Kubect
             continue;
         }
         let mut block = entry.heading(now) + &entry.message();
+        // This reason has the advice for a lost quorum.
+        let misleads = entry.wait.reason == Reason::NoMemberAnswers.name() && shown.seats.iter().any(|it| it.serves);
+        let mode = entry.mode().filter(|_| !misleads);
         // Reasons that share a failure mode share its advice.
-        let mode = entry.mode();
-        if mode.is_none_or(|mode| advised.insert(mode.link())) && !is_settled(&entry.wait.reason) {
+        if mode.as_ref().is_none_or(|mode| advised.insert(mode.link())) && !is_settled(&entry.wait.reason) {
             let pod = entry.pod(shown);
-            block.push_str(&entry.advice(&Subject { kubectl, cluster, pod }));
+            block.push_str(&entry.advice(mode, &Subject { kubectl, cluster, pod }));
         }
         blocks.push(block);
     }
@@ -162,9 +164,8 @@ impl Entry<'_> {
         lines.map(|(label, line)| paragraph(&label, &line)).collect()
     }
 
-    fn advice(&self, subject: &Subject<'_>) -> String {
+    fn advice(&self, mode: Option<FailureMode>, subject: &Subject<'_>) -> String {
         let reason = reason(&self.wait.reason);
-        let mode = self.mode();
         let mut items = match (&self.wait.remedy, &mode, reason) {
             (Some(remedy), ..) => vec![("What to do:", remedy.action.clone()), ("Run:", remedy.command.clone())],
             (None, Some(mode), _) if self.rank == Rank::NeedsUser => {

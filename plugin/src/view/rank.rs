@@ -46,13 +46,15 @@ const TRANSIENT: [R; 5] = [
     R::Unschedulable,
 ];
 /// The reasons for which a seat cannot make progress by itself.
-const SEAT_FAULTS: [R; 13] = [
+const SEAT_FAULTS: [R; 15] = [
     R::ApiServerRefused,
     R::ApiServerSilent,
     R::ApiServerUnreadable,
     R::BirthRecordDamaged,
     R::BirthRecordMissing,
+    R::CannotServe,
     R::CorruptData,
+    R::DiskStalled,
     R::EtcdDoesNotStart,
     R::OlderDataPossible,
     R::VersionMismatch,

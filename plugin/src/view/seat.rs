@@ -4,12 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
-use muster_api::crd::status::{MemberStatus, Role, SeatPhase, SeatStatus};
-use muster_api::{HexId, Names};
+use muster_api::crd::status::{MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
+use muster_api::{HexId, Names, Reason};
 use serde::Serialize;
 
 use crate::etcd::Figures;
 use crate::objects::{ClusterObject, PodsBySeat, is_ready, state};
+
+/// The reasons of a seat whose disk hangs or fails.
+const DISK_FAULTS: [Reason; 2] = [Reason::DiskStalled, Reason::VolumeUnreadable];
+/// The message of a seat that has no leader beside a quorum. The operator's is the same, so that it is printed once.
+const CUT_OFF: &str =
+    "this member has no leader, but other members report a quorum; check the network between the pods";
 
 /// A seat as Kubernetes, its agent and etcd report it.
 #[derive(Debug, Clone, Serialize)]
@@ -34,7 +40,7 @@ pub(crate) struct SeatLine {
     /// since.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) told_at: Option<Timestamp>,
-    /// The member's status. `None` if it did not respond.
+    /// The member's status. `None` if it did not respond. A leader that has been superseded counts as none.
     pub(crate) etcd: Option<Figures>,
     /// Why the member's status is missing.
     pub(crate) unanswered: Option<String>,
@@ -43,10 +49,39 @@ pub(crate) struct SeatLine {
     /// The member's fsync latency, if its agent reports a slow disk.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) slow_fsync_milliseconds: Option<i64>,
+    /// The fault of the disk, if the agent of the present pod has reported one.
+    #[serde(skip)]
+    pub(crate) disk_fault: Option<Reason>,
+    /// Whether the pod is ready, and its member has a quorum.
+    #[serde(skip)]
+    pub(crate) serves: bool,
+    /// The volume, as messages name it.
+    #[serde(skip)]
+    volume: String,
 }
 
 impl SeatLine {
-    /// False if the pod or the phase already explains why etcd does not respond.
+    pub(crate) fn disk_hangs(&self) -> bool {
+        self.disk_fault == Some(Reason::DiskStalled)
+    }
+
+    /// The agent's reason and message, with what it does not know: where its disk is, and whether other `seats` serve.
+    pub(crate) fn in_context(&self, reason: &str, why: &str, seats: &[Self]) -> (String, String) {
+        if DISK_FAULTS.iter().any(|fault| fault.name() == reason) {
+            let node = self
+                .node
+                .as_ref()
+                .map(|node| format!(" on node {node}"))
+                .unwrap_or_default();
+            (reason.into(), format!("{}{node}: {why}", self.volume))
+        } else if reason == Reason::NoQuorum.name() && seats.iter().any(|seat| seat.serves) {
+            (Reason::CannotServe.name().into(), CUT_OFF.into())
+        } else {
+            (reason.into(), why.into())
+        }
+    }
+
+    /// False if the pod, the disk or the phase already explains why etcd does not respond.
     pub(crate) fn should_answer(&self) -> bool {
         let without_etcd = [
             SeatPhase::Waiting,
@@ -55,7 +90,9 @@ impl SeatLine {
             SeatPhase::Refused,
             SeatPhase::Lost,
         ];
-        self.pod != "Terminating" && without_etcd.iter().all(|phase| phase.name() != self.phase)
+        self.pod != "Terminating"
+            && self.disk_fault.is_none()
+            && without_etcd.iter().all(|phase| phase.name() != self.phase)
     }
 }
 
@@ -78,6 +115,19 @@ pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, a
     let numbers: BTreeSet<_> = wanted.chain(pods.keys().copied()).chain(told).chain(listed).collect();
     let answers = asked.figures.values().flatten();
     let newest = answers.map(|figures| figures.raft_index).max().unwrap_or_default();
+    let fault = |name: &str| {
+        let told = status.seats.iter().find(|seat| seat.name == name)?;
+        disk_fault(pods.get(&names.seat_of_pod(name)?)?, told)
+    };
+    // A member that is stuck remembers its last leader, and no election corrects that while most disks hang.
+    let witnesses = asked
+        .figures
+        .iter()
+        .filter(|(name, _)| fault(name) != Some(Reason::DiskStalled));
+    let witnesses = witnesses
+        .flat_map(|(_, answer)| answer)
+        .filter(|it| it.leader != HexId(0));
+    let leader = witnesses.max_by_key(|it| it.raft_term).map(|it| it.leader);
     let lines = numbers.into_iter().map(|number| {
         let name = names.pod(number);
         let told = status.seats.iter().find(|seat| seat.name == name);
@@ -86,10 +136,30 @@ pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, a
         let told_at = last_told(cluster, &names.agent_manager(number));
         SeatLine {
             told_at: told_at.filter(|_| !pods.get(&number).is_some_and(is_ready)),
-            ..line(name, pods.get(&number), told, member, asked, newest)
+            volume: match cluster.spec.storage.ephemeral {
+                Some(_) => "the ephemeral volume".to_owned(),
+                None => format!("PVC {}", names.claim(number)),
+            },
+            ..line(name, pods.get(&number), told, member, asked, newest, leader)
         }
     });
-    lines.collect()
+    let lines: Vec<_> = lines.collect();
+    let amended = lines.iter().map(|line| {
+        let (reason, why) = line.in_context(&line.reason, &line.why, &lines);
+        SeatLine {
+            reason,
+            why,
+            ..line.clone()
+        }
+    });
+    amended.collect()
+}
+
+fn disk_fault(pod: &Pod, told: &SeatStatus) -> Option<Reason> {
+    let is_own = told.pod_uid.is_none() || told.pod_uid == pod.metadata.uid;
+    DISK_FAULTS
+        .into_iter()
+        .find(|fault| is_own && fault.name() == told.reason)
 }
 
 /// When an agent last changed its part of the status.
@@ -106,9 +176,16 @@ fn line(
     member: Option<&MemberStatus>,
     asked: &Asked,
     newest: u64,
+    leader: Option<HexId>,
 ) -> SeatLine {
     let answer = asked.figures.get(&name);
     let etcd = answer.and_then(|answer| answer.as_ref().ok());
+    let etcd = etcd.map(|figures| Figures {
+        leader: leader.filter(|it| *it == figures.leader).unwrap_or(HexId(0)),
+        ..figures.clone()
+    });
+    let etcd = etcd.as_ref();
+    let reports_quorum = told.is_some_and(|told| told.quorum == Quorum::Ok);
     let node = pod.and_then(|pod| pod.spec.as_ref()?.node_name.clone());
     let role = match (etcd, member.map(|member| member.role)) {
         (Some(figures), _) if figures.learner => Some("Learner"),
@@ -136,8 +213,60 @@ fn line(
         told_at: None,
         lag: etcd.map(|figures| newest.saturating_sub(figures.raft_applied_index)),
         slow_fsync_milliseconds: told.and_then(|told| told.slow_fsync_milliseconds),
+        disk_fault: pod.zip(told).and_then(|(pod, told)| disk_fault(pod, told)),
+        serves: pod.is_some_and(is_ready) && etcd.map_or(reports_quorum, |figures| figures.leader != HexId(0)),
+        volume: String::new(),
         etcd: etcd.cloned(),
         unanswered: answer.and_then(|answer| answer.as_ref().err().cloned()),
         name,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::view::detail::detail;
+    use crate::view::golden::golden;
+    use crate::view::tests::{Example, NOW, detail_of, healthy, hung};
+
+    fn leaders(example: &Example) -> Vec<String> {
+        let seats = detail_of(example).seats.into_iter();
+        seats
+            .filter(|seat| seat.role == Some("Leader"))
+            .map(|seat| seat.name)
+            .collect()
+    }
+
+    #[test]
+    fn the_highest_term_that_has_a_leader_decides() {
+        assert_eq!(leaders(&healthy().following(0, 0xa0, 3)), ["db-1"]);
+        assert_eq!(leaders(&healthy().following(0, 0xa0, 5)), ["db-0"]);
+        assert_eq!(leaders(&healthy().following(0, 0, 9)), ["db-1"]);
+    }
+
+    #[test]
+    fn a_member_with_a_hung_disk_leads_only_while_a_healthy_one_follows_it() {
+        let example = healthy()
+            .reporting(0, "DiskStalled", "")
+            .reporting(1, "DiskStalled", "");
+        assert_eq!(leaders(&example), ["db-1"]);
+        assert!(leaders(&example.following(2, 0, 4)).is_empty());
+    }
+
+    #[test]
+    fn a_hung_disk_is_named_and_is_no_fault_of_the_next_pod() {
+        let mut example = hung();
+        golden("status-hung-disk", &detail(&detail_of(&example), false, NOW));
+        example.cluster.status.as_mut().unwrap().seats[0].pod_uid = Some("earlier".into());
+        assert!(!detail_of(&example).seats[0].disk_hangs());
+    }
+
+    #[test]
+    fn a_recovery_is_suggested_only_while_no_member_serves() {
+        let suggests = |example: &Example| detail(&detail_of(example), true, NOW).contains("recover");
+        let example = healthy()
+            .reporting(0, "NoQuorum", "kubectl muster recover db")
+            .following(0, 0, 4);
+        assert!(!suggests(&example));
+        assert!(suggests(&example.following(1, 0, 4).following(2, 0, 4)));
     }
 }

@@ -24,6 +24,27 @@ pub(crate) struct Example {
     pub(crate) asked: Asked,
 }
 
+impl Example {
+    /// Lets a seat's member name this leader and term.
+    pub(crate) fn following(mut self, seat: u32, leader: u64, raft_term: u64) -> Self {
+        let answer = Figures {
+            leader: HexId(leader),
+            raft_term,
+            ..figures(seat, 1_200)
+        };
+        self.asked.figures.insert(format!("db-{seat}"), Ok(answer));
+        self
+    }
+
+    /// Makes a seat's pod unready, with this report of its agent.
+    pub(crate) fn reporting(mut self, seat: u32, reason: &str, why: &str) -> Self {
+        let entry = &mut self.cluster.status.as_mut().unwrap().seats[seat as usize];
+        (entry.reason, entry.why) = (reason.into(), why.into());
+        self.pods.extend([pod(seat, false)]);
+        self
+    }
+}
+
 fn object(status: Value) -> ClusterObject {
     let object = json!({
         "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster",
@@ -131,6 +152,18 @@ pub(crate) fn healthy() -> Example {
             figures: figures.into(),
         },
     }
+}
+
+/// A former leader whose disk hangs, and which still claims to lead.
+pub(crate) fn hung() -> Example {
+    let mut example = healthy()
+        .reporting(0, "DiskStalled", "the disk hangs")
+        .following(0, 0xa0, 3);
+    let message = "db-0 (Voter, DiskStalled): PVC data-db-0 on node node-0: the disk hangs.";
+    let status = example.cluster.status.as_mut().unwrap();
+    (status.phase, status.ready_replicas) = (Some("Degraded".into()), Some(2));
+    status.conditions = vec![serde_json::from_value(condition("Degraded", true, "MembersNotReady", message)).unwrap()];
+    example
 }
 
 /// One lagging member, one that does not respond, and a seat without a pod.

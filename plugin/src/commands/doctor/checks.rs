@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
-use muster_api::crd::conditions::SLOW_DISK;
-use muster_api::crd::slow_disk;
 use serde::Serialize;
 
+use super::disks::{faulty_disks, slow_disks};
 use crate::alarm::{CORRUPT, NOSPACE, corrupt, raised};
 use crate::etcd::Figures;
 use crate::failure_modes::{Subject, about, reason};
@@ -66,7 +65,7 @@ impl Diagnosis {
         }
     }
 
-    fn warning(sentence: impl Into<String>, advice: impl Into<String>) -> Self {
+    pub(super) fn warning(sentence: impl Into<String>, advice: impl Into<String>) -> Self {
         Self {
             severity: Severity::Warning,
             ..Self::problem(sentence, advice)
@@ -88,6 +87,7 @@ pub(super) struct Examined<'a> {
 pub(super) fn examine(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let checks = [
         operator,
+        faulty_disks,
         conditions,
         answers,
         leaders,
@@ -165,6 +165,7 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let silent = seats.filter_map(|(number, seat)| {
         let name = &seat.name;
         let (sentence, advice) = match (&seat.unanswered, &seat.etcd) {
+            _ if seat.disk_fault.is_some() => return None,
             (Some(why), _) => (
                 format!("etcd in {name} is not responding: {why}"),
                 format!(
@@ -186,13 +187,14 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
     silent.collect()
 }
 
-/// Members agree on the leader, except briefly during an election.
+/// Members agree on the leader, except briefly during an election, or if a disk fails.
 fn leaders(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let leaders: BTreeSet<_> = answering(examined).map(|(_, figures)| figures.leader).collect();
     let none = leaders.iter().any(|leader| leader.0 == 0);
     let advice = "Check again in a few seconds: an election takes about 1 s. If this persists, check the \
                   network between members.";
     match (none, leaders.len()) {
+        _ if examined.detail.seats.iter().any(|seat| seat.disk_fault.is_some()) => vec![],
         (true, _) => vec![Diagnosis::problem("A member has no leader.", advice)],
         (false, 2..) => vec![Diagnosis::problem("Members report different leaders.", advice)],
         _ => vec![],
@@ -287,18 +289,6 @@ fn behind(examined: &Examined<'_>) -> Vec<Diagnosis> {
         )
     });
     late.collect()
-}
-
-/// Reports slow disks while the operator does not, because it is stopped or the cluster is paused.
-fn slow_disks(examined: &Examined<'_>) -> Vec<Diagnosis> {
-    let detail = examined.detail;
-    let reported = detail.conditions.iter().any(|it| it.type_ == SLOW_DISK);
-    let slow = detail.seats.iter().filter(|_| !reported).filter_map(|seat| {
-        let sentence = slow_disk::describe(&seat.name, seat.node.as_deref(), seat.slow_fsync_milliseconds?);
-        let advice = "Find out what else uses the disk: see docs/guides/slow-disks.md.";
-        Some(Diagnosis::warning(sentence, advice))
-    });
-    slow.collect()
 }
 
 /// The API server refuses to evict a pod that two PodDisruptionBudgets select, whatever they allow.

@@ -1,5 +1,5 @@
-//! Replaces a member that has no working node, through an order on the StatefulSet that the agents and the operator
-//! carry out. Deleting the pod would not work: it stays until its node confirms the termination.
+//! Replaces a member that has a hung disk or no working node, through an order on the StatefulSet that the agents and the
+//! operator carry out. Deleting the pod would not work: it stays until its node confirms the termination.
 
 use anyhow::{Context as _, Result};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -11,6 +11,7 @@ use muster_api::Names;
 use muster_api::crd::conditions::STALLED;
 use muster_api::protocol::names::{CLAIM_CLUSTER, CLUSTER_LABEL};
 use muster_api::protocol::orders::replacement::{Order, REPLACE};
+use muster_api::values::version::Version;
 use serde_json::json;
 
 use crate::kubernetes::{ApiAccess, ask};
@@ -23,7 +24,7 @@ use crate::view::conditions::holds;
 pub(super) enum Way {
     /// Delete its PVC and pod.
     Delete,
-    /// Delete its PVC and pod although it has no node, because an order is impossible for this reason.
+    /// Delete its PVC and pod although the pod may not terminate, because an order is impossible for this reason.
     DeleteBecause(&'static str),
     /// Write this order.
     Order(Order),
@@ -35,11 +36,14 @@ pub(super) enum Way {
 /// The PVC cannot be read.
 pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -> Result<Way> {
     let name = look.names.pod(seat);
-    let mut lines = look.detail.seats.iter();
-    let answers = lines.any(|line| line.name == name && line.etcd.is_some());
-    let Some(pod) = look.pods.get(&seat).filter(|pod| !answers && lacks_node(pod)) else {
+    let line = look.detail.seats.iter().find(|line| line.name == name);
+    let (answers, hangs) = line.map_or((false, false), |line| (line.etcd.is_some(), line.disk_hangs()));
+    let Some(pod) = look.pods.get(&seat).filter(|pod| hangs || !answers && lacks_node(pod)) else {
         return Ok(Way::Delete);
     };
+    if hangs && let Some(why) = futile_for_hung_disk(&look.cluster, seat) {
+        return Ok(Way::DeleteBecause(why));
+    }
     let pvcs = kubernetes.api::<PersistentVolumeClaim>();
     let pvc = ask("read a PVC", pvcs.get_opt(&look.names.claim(seat))).await?;
     let is_marked = |pvc: &PersistentVolumeClaim| {
@@ -50,6 +54,18 @@ pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -
         None => pvc.filter(is_marked).and_then(|pvc| pvc.uid()),
     };
     Ok(order(&look.cluster, &look.names, &look.pods, seat, volume).map_or_else(Way::DeleteBecause, Way::Order))
+}
+
+/// Why an order would leave the pod of a hung disk in place.
+fn futile_for_hung_disk(cluster: &ClusterObject, seat: u32) -> Option<&'static str> {
+    let mut entries = cluster.status.iter().flat_map(|status| &status.seats);
+    if i64::from(seat) >= i64::from(cluster.spec.size) {
+        Some("a scale-down is removing the seat")
+    } else if entries.any(|it| it.agent_version.is_some() && it.agent_predates(Version::new(0, 4, 0))) {
+        Some("an agent is from a release that removes no member with a hung disk")
+    } else {
+        None
+    }
 }
 
 /// Whether the pod is not scheduled, is past the end of its grace period, or is on a node that does not respond.
@@ -151,6 +167,18 @@ mod tests {
         assert!(lacks(json!({}), &[("PodScheduled", "False")]));
         assert!(lacks(json!({ "deletionTimestamp": "2001-01-01T00:00:00Z" }), &failing));
         assert!(!lacks(json!({ "deletionTimestamp": "9001-01-01T00:00:00Z" }), &failing));
+    }
+
+    #[test]
+    fn a_hung_disk_gets_no_order_beside_an_older_agent_or_in_an_unwanted_seat() {
+        let futile = |seat, release: &str| {
+            let seats = json!([{ "name": "db-0", "phase": "Voter", "agentVersion": release }]);
+            let cluster = json!({ "metadata": { "name": "db" }, "spec": { "size": 3 }, "status": { "seats": seats } });
+            futile_for_hung_disk(&serde_json::from_value(cluster).unwrap(), seat)
+        };
+        assert_eq!(futile(2, "0.4.0"), None);
+        assert!(futile(2, "0.3.0").unwrap().contains("release"));
+        assert!(futile(3, "0.4.0").unwrap().contains("scale-down"));
     }
 
     #[test]

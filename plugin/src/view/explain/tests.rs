@@ -137,3 +137,20 @@ fn a_ready_cluster_still_shows_a_failed_rollback_and_a_user_that_is_stuck() {
         "{text}"
     );
 }
+
+#[test]
+fn a_sick_member_comes_before_the_work_that_it_holds_up() {
+    for reason in ["CannotServe", "DiskStalled", "VolumeUnreadable"] {
+        let shown = text(&[
+            wait("db", "Reconciling", "Updating", "<1>"),
+            wait("db-0", "Voter", reason, "<2>"),
+        ]);
+        assert!(shown.starts_with("db-0"), "{shown}");
+    }
+}
+
+#[test]
+fn a_seat_that_reaches_no_member_of_a_serving_cluster_gets_no_advice_to_recover() {
+    let shown = text(&[wait("db-2", "Waiting", "NoMemberAnswers", "no member responds")]);
+    assert!(shown.contains("logs db-2") && !shown.contains("recover"), "{shown}");
+}
