@@ -45,6 +45,9 @@ earlyCompaction: true
 # Standard, or Assisted for leader changes that fail no write. Read docs/guides/leader-changes.md first.
 leaderChange: Standard
 
+# Restart restarts a member that cannot serve beside a quorum, so that its clients reconnect. Report only reports it.
+sickMemberPolicy: Restart
+
 # Log level of etcd. Empty means info.
 logLevel: ""
 

@@ -112,6 +112,9 @@ func TestEtcdChartValuesReachTheObjects(t *testing.T) {
 		{"logFormat=json handOver=true", "EtcdCluster ns/shop-etcd", "spec.logFormat", `"JSON"`},
 		{"leaderChange=Assisted", etcdSet, "metadata.annotations", `"etcd.etcd.io/leader-change":"Assisted"`},
 		{"leaderChange=Assisted handOver=true", "EtcdCluster ns/shop-etcd", "spec.leaderChange", `"Assisted"`},
+		{"sickMemberPolicy=Report", etcdSet, "metadata.annotations", `"etcd.etcd.io/sick-member-policy":"Report"`},
+		{"sickMemberPolicy=Report handOver=true", "EtcdCluster ns/shop-etcd", "spec.sickMemberPolicy", `"Report"`},
+		{"handOver=true", "EtcdCluster ns/shop-etcd", "spec.sickMemberPolicy", "null"},
 		{"podSecurityContext.enabled=false", etcdSet, pod + "securityContext.runAsUser", "null"},
 		{"volumePermissions.enabled=true", etcdSet, pod + "initContainers.command", `"65532:65532"`},
 		{"image.repository=vendor/etcd image.tag=3.5.25-r1", etcdSet, pod + "containers.image", `"vendor/etcd:3.5.25-r1"`},
@@ -126,6 +129,15 @@ func TestEtcdChartValuesReachTheObjects(t *testing.T) {
 		if text := asJSON(get(found, it.path)); found == nil || !strings.Contains(text, it.expected) {
 			t.Errorf("with %q, %s of %s is %s", it.settings, it.path, it.object, text)
 		}
+	}
+}
+
+func TestEtcdChartAnnotatesOnlyTheSickMemberPolicyReportAndReplacesNoPods(t *testing.T) {
+	pod := get(etcdObjects(t)[etcdSet], "spec.template")
+	for policy, expected := range map[string]any{"Report": "Report", "Restart": nil, "": nil, "null": nil, "Report handOver=true": nil} {
+		set := etcdObjects(t, strings.Fields("sickMemberPolicy="+policy)...)[etcdSet]
+		equal(t, "annotation with "+policy, get(set, "metadata.annotations").(tree)["etcd.etcd.io/sick-member-policy"], expected)
+		equal(t, "pod with "+policy, get(set, "spec.template"), pod)
 	}
 }
 
@@ -157,6 +169,7 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 		"startFromSnapshot.enabled=true":                                                "needs a store",
 		"auth.client.secureTransport=true":                                              "set etcd.tls.mode",
 		"disasterRecovery.enabled=true":                                                 "needs a store",
+		"sickMemberPolicy=Off":                                                          "Report",
 		"service.port=2479":                                                             "set etcd.service.port=2379",
 		"image.repository=bitnamilegacy/etcd image.tag=latest":                          "image.repository=etcd-development/etcd",
 		"image.tag=3.5.25-r1":                                                           "image.tag=v3.6.16",

@@ -21,6 +21,9 @@ spec:
   {{- if eq (toString .Values.leaderChange) "Assisted" }}
   leaderChange: Assisted
   {{- end }}
+  {{- if eq (toString .Values.sickMemberPolicy) "Report" }}
+  sickMemberPolicy: Report
+  {{- end }}
   {{- if eq (toString .Values.logFormat) "json" }}
   logFormat: JSON
   {{- end }}

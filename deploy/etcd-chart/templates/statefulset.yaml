@@ -17,6 +17,9 @@ metadata:
     {{- if eq (toString .Values.leaderChange) "Assisted" }}
     etcd.etcd.io/leader-change: Assisted
     {{- end }}
+    {{- if eq (toString .Values.sickMemberPolicy) "Report" }}
+    etcd.etcd.io/sick-member-policy: Report
+    {{- end }}
     {{- end }}
 spec:
   replicas: {{ int .Values.replicaCount }}
