@@ -1,7 +1,7 @@
 //! Recognizes the log messages in which etcd reports corrupt data.
 
 /// Substrings of what etcd logs when it cannot open its data (etcd `server/storage`, `wal`, `snap`, bbolt).
-const CORRUPTION: [&str; 12] = [
+const CORRUPTION: &[&str] = &[
     "crc mismatch",
     "wal: file not found",
     "wal: slice bounds out of range",
@@ -17,6 +17,12 @@ const CORRUPTION: [&str; 12] = [
     "\"error\":\"proto: ",
     // Raft's panic message when this member has lost entries that the leader knows it had.
     "Was the raft log corrupted, truncated, or lost?",
+    // bbolt's panics about damaged pages, which have no checksums (`page.go`, `db.go`, `cursor.go`, the freelist).
+    "assertion failed: Page expected to be",
+    "has unexpected type/flags",
+    "freepages: failed to get all reachable pages",
+    "panic: invalid page type",
+    "panic: invalid freelist page",
 ];
 
 /// Whether a line of etcd's log reports corrupt data.
@@ -36,6 +42,8 @@ mod tests {
             r#"{"level":"fatal","caller":"etcdmain/etcd.go:204","msg":"discovery failed","error":"proto: integer overflow"}"#,
             r#"{"level":"fatal","caller":"etcdmain/etcd.go:204","msg":"discovery failed","error":"walpb: crc mismatch"}"#,
             r#"{"level":"panic","msg":"tocommit(9) is out of range [lastIndex(4)]. Was the raft log corrupted, truncated, or lost?"}"#,
+            "panic: assertion failed: Page expected to be: 4, but self identifies as 0",
+            "panic: freepages: failed to get all reachable pages (page 9: multiple references (stack: [9]))",
         ] {
             assert!(reports_corruption(line), "{line}");
         }

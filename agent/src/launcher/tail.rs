@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 pub(crate) struct Kept {
     /// The first line. For an invalid flag, etcd prints the error first and then its long usage text.
     pub(crate) first: Option<String>,
-    /// The last lines, oldest first.
+    /// The last lines, oldest first. The first line of a panic stays, however long its stack trace is.
     pub(crate) last: VecDeque<String>,
 }
 
@@ -55,7 +55,8 @@ fn copy(mut from: impl Read, mut to: impl Write, kept: &Mutex<Kept>) {
         let line = String::from_utf8_lossy(line).into_owned();
         kept.first.get_or_insert_with(|| line.clone());
         if kept.last.len() == LINES {
-            kept.last.pop_front();
+            let is_panic = kept.last.front().is_some_and(|line| line.starts_with("panic: "));
+            kept.last.remove(usize::from(is_panic));
         }
         kept.last.push_back(line);
     };
@@ -101,6 +102,17 @@ mod tests {
         let mut copied = String::new();
         std::io::BufReader::new(theirs).read_to_string(&mut copied).unwrap();
         assert_eq!(copied, text);
+    }
+
+    #[tokio::test]
+    async fn a_panic_outlasts_its_stack_trace() {
+        let text = "starting\npanic: why\n".to_owned() + &"frame\n".repeat(3 * LINES);
+        let lines = Tail::tee(std::io::Cursor::new(text), std::io::sink())
+            .unwrap()
+            .finish()
+            .await
+            .last;
+        assert_eq!((lines[0].as_str(), lines.len()), ("panic: why", LINES));
     }
 
     #[tokio::test]
