@@ -89,10 +89,19 @@ pub(crate) fn scale_up(me: &Me, replicas: u32) -> String {
 
 /// The command that recovers the cluster from one seat's data.
 pub(crate) fn recover(me: &Me) -> String {
-    // kubectl accepts no flag before the name of a plugin.
-    let flag = namespace(me).map_or_else(String::new, |name| format!(" --namespace {name}"));
-    let name = me.cluster_name();
+    let (name, flag) = (me.cluster_name(), plugin_flag(me));
     format!("recover the cluster from one seat's data: kubectl muster recover {name}{flag}")
+}
+
+/// The command that gives this seat a new member on a new volume.
+pub(crate) fn replace(me: &Me) -> String {
+    let (name, seat, flag) = (me.cluster_name(), me.seat.0, plugin_flag(me));
+    format!("replace the member: kubectl muster replace {name} {seat}{flag}")
+}
+
+/// The namespace flag for the end of a command, because kubectl accepts no flag before the name of a plugin.
+fn plugin_flag(me: &Me) -> String {
+    namespace(me).map_or_else(String::new, |name| format!(" --namespace {name}"))
 }
 
 /// The remedy for an etcd image without `etcdutl`.

@@ -40,6 +40,7 @@
 //!           │                                  └─ outage                    there is no leader
 //!           └─ recovery/  a new cluster replaces the old one: after quorum loss, or in a rollback
 //!   quorum, transferee, rejoin, backoff, advice, timing    shared by these
+//!   sickness/     the restart of a member that cannot serve beside a quorum, which the agent asks for apart from `decide`
 //!   leader_change the raft messages of an assisted leader change, which the agent asks for step by step
 //! ```
 //!
@@ -75,6 +76,7 @@ pub mod quorum;
 mod recovery;
 mod rejoin;
 mod running;
+pub mod sickness;
 mod starting;
 pub mod timing;
 pub mod transferee;

@@ -102,3 +102,22 @@ pub const PROMOTION_LAG: u64 = 1_000;
 pub const BIRTH_RECORD_INTERVAL: Duration = Duration::from_secs(5);
 /// How often it checks while every wanted seat has a member.
 pub const BIRTH_RECORD_INTERVAL_AT_REST: Duration = Duration::from_secs(300);
+
+/// How long a read of the local etcd, or a write to its volume, may be pending before the agent looks into it.
+pub const TIME_TO_SUSPECT: Duration = Duration::from_millis(1_500);
+/// How long a member may be stuck beside a quorum before its pod leaves the Service.
+pub(crate) const TIME_TO_WITHDRAW: Duration = Duration::from_secs(3);
+/// The shortest time from then until its restart. kube-proxy needs it too, or clients would reconnect to the same pod.
+pub(crate) const TIME_TO_CONFIRM_SICKNESS: Duration = Duration::from_secs(2);
+/// The longest such time, after trouble that the other members shared.
+pub(crate) const LONGEST_CONFIRMATION: Duration = Duration::from_secs(30);
+/// How long after one member's restart its clients are taken for the cause of another member's trouble.
+pub(crate) const TIME_TO_PASS_LOAD: Duration = Duration::from_secs(15);
+/// The backoff after the restart of a sick member. It doubles with each further restart.
+pub(crate) const FIRST_RESTART_PAUSE: Duration = Duration::from_secs(30);
+/// The upper limit of that backoff, and the time without a restart after which it starts over.
+pub(crate) const LONGEST_RESTART_PAUSE: Duration = Duration::from_secs(600);
+/// How long a proof that the other voters serve counts for a seat's message. For a restart, it must be fresh.
+pub const PROOF_LIFETIME: Duration = Duration::from_secs(30);
+/// How long a write to the volume may be pending before the disk is reported, if etcd still serves.
+pub(crate) const TIME_TO_STALL: Duration = Duration::from_secs(10);

@@ -303,6 +303,7 @@ mod tests {
                 transferred_seconds_ago: Some(5),
                 message: String::new(),
             }),
+            restarted_seconds_ago: None,
             room: Some(RoomReport::default()),
             adoptable_revision: None,
             highest_revision: None,

@@ -1,0 +1,112 @@
+//! The input of the rule.
+
+use std::time::Duration;
+
+use super::witnesses::Others;
+use crate::quorum::quorum;
+use crate::timing::TIME_TO_WITHDRAW;
+use crate::types::{BirthPhase, Observed, Time};
+
+/// Everything that the rule is based on.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Signs {
+    /// Whether the policy permits a restart, and the container is not about to stop anyway.
+    pub may_restart: bool,
+    /// Whether this run of etcd has responded to a client as a voter. Until then it is starting, and has no clients.
+    pub has_started: bool,
+    /// Whether a rollback or a recovery is under way.
+    pub is_being_replaced: bool,
+    /// The number of voters, or 0 unless this member is one of them.
+    pub voters: usize,
+    /// Since when etcd has had no leader.
+    pub leaderless_since: Option<Time>,
+    /// When the first linearizable read after the last successful one was sent.
+    pub unserved_since: Option<Time>,
+    /// The last look at an etcd that does not serve.
+    pub vitals: Option<Vitals>,
+    /// The state of the volume.
+    pub disk: DiskProbe,
+    /// The last proof that the other voters serve.
+    pub proof: Option<Proof>,
+    /// When the agents that respond last restarted their own members.
+    pub other_restarts: Vec<Time>,
+}
+
+/// What an etcd that does not serve is doing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Vitals {
+    /// When the reading began.
+    pub at: Time,
+    /// `None` if etcd did not respond.
+    pub counters: Option<Counters>,
+    /// Whether etcd uses a CPU or waits for one. `None` if the launcher, which shares its CPU, did not respond.
+    pub is_runnable: Option<bool>,
+}
+
+/// The part of etcd's metrics that shows progress.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Counters {
+    /// The applied raft index.
+    pub applied: u64,
+    /// Whether etcd knows a leader.
+    pub has_leader: bool,
+    /// Whether it is defragmenting, or receiving or applying a snapshot.
+    pub is_busy: bool,
+}
+
+/// The results of small, synced writes to the volume.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct DiskProbe {
+    /// When the write that has not completed began.
+    pub pending_since: Option<Time>,
+    /// The message, if the last write failed with an error of the device.
+    pub failure: Option<String>,
+    /// Whether the volume has the copy of the database that a defragmentation writes.
+    pub has_copy: bool,
+}
+
+/// A proof that a quorum of the other voters served at some moment after `asked_at`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Proof {
+    /// When this agent asked.
+    pub asked_at: Time,
+    /// The answer.
+    pub others: Others,
+}
+
+impl DiskProbe {
+    pub(super) fn pending_for(&self, now: Time) -> Duration {
+        now.since(self.pending_since.unwrap_or(now))
+    }
+}
+
+impl Signs {
+    /// Takes over what the agent's loop has observed. `is_enabled` is false if the policy forbids restarts.
+    pub fn note(&mut self, observed: &Observed, is_enabled: bool, now: Time) {
+        let has_started = observed.local.seen.as_ref().is_some_and(|(_, status)| !status.learner);
+        if !self.has_started && (has_started || self.unserved_since.is_none()) {
+            // The time that a start took is no part of an incident.
+            self.unserved_since = Some(now);
+        }
+        self.has_started = has_started;
+        self.may_restart = is_enabled && !observed.container_ends && observed.disk.tombstone.is_none();
+        self.leaderless_since = observed.leaderless_since;
+        let own = observed.disk.wal;
+        // A seat reads the record all through an outage, and hardly ever while it serves.
+        let record = observed.birth.fresh(now).and_then(Option::as_ref);
+        let recovers = record.is_some_and(|it| it.recover.is_some() || it.phase == BirthPhase::Claimed);
+        self.is_being_replaced = recovers || observed.rollback_hinted || observed.disk.rollback.held;
+        if let Some(list) = &observed.local_list {
+            let votes = list.voters().any(|(id, _)| Some(*id) == own.map(|it| it.member));
+            self.voters = if votes { list.voters().count() } else { 0 };
+        }
+    }
+
+    /// Whether it is worth asking if the others serve without this member.
+    pub(super) fn can_be_outvoted(&self, now: Time) -> bool {
+        let is_cut_off = self
+            .leaderless_since
+            .is_some_and(|since| now.since(since) >= TIME_TO_WITHDRAW);
+        self.voters > quorum(self.voters) && !self.is_being_replaced && (self.has_started || is_cut_off)
+    }
+}

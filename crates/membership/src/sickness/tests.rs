@@ -1,0 +1,294 @@
+//! Stories of one member, played in steps of 250 ms, and the count of witnesses.
+
+use muster_reasons::Reason;
+
+use super::*;
+use crate::leader_change::RaftStatus;
+use crate::types::{ClusterId, EtcdStatus, Identity, Me, Member, MemberList, Observed, Reading, Seat};
+
+const START: u64 = 100_000;
+const KILL: Step = Step::Restart { disk_hangs: false };
+
+fn at(millis: u64) -> Time {
+    Time(START + millis)
+}
+
+/// One of three voters that has been stuck from the start, while the others serve.
+fn stuck(millis: u64) -> Signs {
+    let counters = Counters {
+        applied: 7,
+        has_leader: true,
+        is_busy: false,
+    };
+    Signs {
+        may_restart: true,
+        has_started: true,
+        voters: 3,
+        unserved_since: Some(at(0)),
+        vitals: Some(Vitals {
+            at: at(millis),
+            counters: Some(counters),
+            is_runnable: Some(false),
+        }),
+        proof: Some(Proof {
+            asked_at: at(millis),
+            others: Others::Serve,
+        }),
+        ..Signs::default()
+    }
+}
+
+fn vitals(signs: &mut Signs) -> &mut Vitals {
+    signs.vitals.as_mut().unwrap()
+}
+
+fn counters(signs: &mut Signs) -> &mut Counters {
+    vitals(signs).counters.as_mut().unwrap()
+}
+
+/// The verdicts of 30 min, in which `change` alters the signs of a stuck member.
+fn play(change: impl Fn(&mut Signs, u64)) -> Vec<(u64, Verdict)> {
+    let mut history = History::default();
+    let judge = |millis| {
+        let mut signs = stuck(millis);
+        change(&mut signs, millis);
+        (millis, history.judge(&signs, at(millis)))
+    };
+    (0..1_800_000).step_by(250).map(judge).collect()
+}
+
+fn steps(change: impl Fn(&mut Signs, u64)) -> Vec<(u64, Step)> {
+    play(change)
+        .into_iter()
+        .filter_map(|(millis, verdict)| Some((millis, verdict.step?)))
+        .collect()
+}
+
+fn restarts(change: impl Fn(&mut Signs, u64)) -> Vec<u64> {
+    let restarts = steps(change)
+        .into_iter()
+        .filter(|(_, step)| matches!(step, Step::Restart { .. }));
+    restarts.map(|(millis, _)| millis).collect()
+}
+
+#[test]
+fn a_stuck_member_leaves_the_service_and_is_restarted_once() {
+    let expected = [(3_000, Step::Withdraw), (5_000, KILL)];
+    assert_eq!(steps(|_, _| {}), expected);
+    assert_eq!(steps(|signs, _| vitals(signs).counters = None), expected);
+}
+
+#[test]
+fn a_busy_cpu_does_not_excuse_a_member_without_a_leader_or_a_disk() {
+    let cut_off = steps(|signs, _| (vitals(signs).is_runnable, counters(signs).has_leader) = (Some(true), false));
+    assert_eq!(cut_off[1..], [(5_000, KILL)]);
+    let hung = steps(|signs, _| (vitals(signs).is_runnable, signs.disk.pending_since) = (Some(true), Some(at(1_000))));
+    assert_eq!(hung[1..], [(5_000, Step::Restart { disk_hangs: true })]);
+}
+
+#[test]
+fn nothing_is_restarted_without_need_or_without_proof() {
+    type Change = fn(&mut Signs, u64);
+    let cases: [(&str, Change); 16] = [
+        ("turned off", |signs, _| signs.may_restart = false),
+        ("starting", |signs, _| {
+            (signs.has_started, signs.leaderless_since) = (false, Some(at(0)))
+        }),
+        ("a rollback", |signs, _| signs.is_being_replaced = true),
+        ("two voters", |signs, _| signs.voters = 2),
+        ("no proof", |signs, _| signs.proof = None),
+        ("an older proof", |signs, _| signs.proof = stuck(0).proof),
+        ("a single proof", |signs, millis| {
+            signs.proof = stuck(millis.min(2_500)).proof
+        }),
+        ("late proofs", |signs, millis| {
+            signs.proof = stuck(millis.saturating_sub(6_000)).proof
+        }),
+        ("slow reads", |signs, millis| {
+            signs.unserved_since = Some(at(millis - millis % 4_500))
+        }),
+        ("catching up", |signs, millis| counters(signs).applied = millis / 4_500),
+        ("defragmenting, then silent", |signs, millis| match millis {
+            ..2_000 => counters(signs).is_busy = true,
+            _ => vitals(signs).counters = None,
+        }),
+        ("a copy of the database", |signs, _| {
+            (vitals(signs).counters, signs.disk.has_copy) = (None, true)
+        }),
+        ("mostly starved", |signs, millis| {
+            vitals(signs).is_runnable = Some(millis % 3_000 < 1_500)
+        }),
+        ("a starved launcher", |signs, _| vitals(signs).is_runnable = None),
+        ("never examined", |signs, _| signs.vitals = None),
+        ("another member's clients", |signs, _| {
+            signs.other_restarts = vec![Time(START - 3_000)]
+        }),
+    ];
+    for (name, change) in cases {
+        assert_eq!(restarts(change), [0; 0], "{name}");
+    }
+}
+
+#[test]
+fn an_unrelated_restart_of_another_member_holds_nothing_up() {
+    assert_eq!(
+        restarts(|signs, _| signs.other_restarts = vec![Time(START - 20_000), at(4_000)]),
+        [5_000]
+    );
+}
+
+#[test]
+fn proofs_through_a_slow_api_server_suffice_but_a_long_gap_starts_the_confirmation_over() {
+    let late = |period: u64| {
+        restarts(|signs, millis| signs.proof = stuck(millis.saturating_sub(4_000) / period * period).proof)
+    };
+    assert_eq!((late(5_000), late(20_000)), (vec![14_000], vec![]));
+}
+
+#[test]
+fn a_member_gets_time_to_follow_the_others_out_of_a_shared_outage() {
+    let back_at = |back: u64| restarts(|signs, millis| signs.proof = signs.proof.filter(|_| millis >= back));
+    assert_eq!(
+        [back_at(4_000), back_at(20_000), back_at(600_000)],
+        [[6_000], [30_000], [630_000]]
+    );
+}
+
+#[test]
+fn restarts_back_off_while_a_link_flaps_and_start_over_after_a_quiet_time() {
+    let flaps = |period: u64| restarts(|signs, millis| signs.unserved_since = Some(at(millis - millis % period)));
+    let gaps = |times: Vec<u64>| Vec::from_iter(times.windows(2).map(|pair| (pair[1] - pair[0]) / 10_000 * 10));
+    assert_eq!(gaps(flaps(10_000)), [30, 60, 120, 240, 480, 600]);
+    let starts = [0, 40_000, 800_000, 840_000];
+    let last_start = |millis| starts.into_iter().rfind(|start| *start <= millis).map(at);
+    assert_eq!(
+        restarts(|signs, millis| signs.unserved_since = last_start(millis)),
+        starts.map(|it| it + 5_000)
+    );
+}
+
+#[test]
+fn a_stuck_member_that_still_leads_hands_over_before_it_is_restarted() {
+    let successor = MemberId(2);
+    let taken = steps(|signs, millis| {
+        if millis < 9_000 {
+            signs.proof.as_mut().unwrap().others = Others::Follow { successor };
+        }
+    });
+    assert_eq!(taken[1..], [(5_000, Step::MoveLeader(successor)), (9_000, KILL)]);
+}
+
+#[test]
+fn a_member_that_serves_asks_and_reports_nothing() {
+    let verdicts = play(|signs, millis| signs.unserved_since = Some(at(millis - millis % 1_250)));
+    assert!(verdicts.iter().all(|(_, verdict)| *verdict == Verdict::default()));
+}
+
+fn me() -> Me {
+    Me {
+        seat: Seat(1),
+        name: "c-1".into(),
+        peer_url: "http://c-1.c-peer.shop.svc:2380".into(),
+        volume: "v".into(),
+    }
+}
+
+/// The times at which the report changes, if the decisions have this reason.
+fn reports(decided: Reason, change: impl Fn(&mut Signs, u64)) -> Vec<(u64, Reason)> {
+    let report = |(millis, verdict): (u64, Verdict)| {
+        let replaced = verdict.finding.and_then(|it| it.replacing(Some(decided), &me()));
+        assert!(replaced.iter().all(|(_, why)| !why.contains("recover")));
+        (millis, replaced.map_or(decided, |(reason, _)| reason))
+    };
+    let mut reports = Vec::from_iter(play(change).into_iter().map(report));
+    reports.dedup_by_key(|(_, reason)| *reason);
+    reports.split_off(1)
+}
+
+#[test]
+fn a_lost_quorum_is_reported_only_while_the_others_are_not_known_to_serve() {
+    let until_a_minute = reports(Reason::NoQuorum, |signs, millis| {
+        signs.proof = stuck(millis.min(60_000)).proof
+    });
+    assert_eq!(
+        until_a_minute,
+        [(3_000, Reason::CannotServe), (90_250, Reason::NoQuorum)]
+    );
+    assert_eq!(
+        reports(Reason::Serving, |signs, _| signs.proof = None),
+        [(5_000, Reason::CannotServe)]
+    );
+}
+
+#[test]
+fn a_hung_disk_is_reported_even_if_etcd_has_not_noticed() {
+    let idle = reports(Reason::Serving, |signs, _| {
+        (signs.unserved_since, signs.disk.pending_since) = (None, Some(at(0)))
+    });
+    assert_eq!(idle, [(10_000, Reason::DiskStalled)]);
+    let (_, why) = Finding::DiskStalled.replacing(None, &me()).unwrap();
+    assert!(why.ends_with("kubectl muster replace c 1 --namespace shop"), "{why}");
+}
+
+#[test]
+fn a_slow_start_is_no_part_of_an_incident() {
+    let (mut signs, mut observed) = (Signs::default(), Observed::nothing_yet(me(), "t".into()));
+    signs.note(&observed, true, at(0));
+    observed.local = Reading::saw(at(60_000), witness(1, 2, 5, 3).raft.status);
+    signs.note(&observed, true, at(60_000));
+    signs.note(&observed, true, at(61_000));
+    assert_eq!((signs.has_started, signs.unserved_since), (true, Some(at(60_000))));
+}
+
+fn identity(member: u64) -> Identity {
+    Identity {
+        member: MemberId(member),
+        cluster: ClusterId(9),
+    }
+}
+
+fn witness(id: u64, leader: u64, term: u64, voters: u64) -> Witness {
+    let voter = Member {
+        seat: None,
+        name: "m".into(),
+        peer_urls: Vec::new(),
+        learner: false,
+    };
+    let status = EtcdStatus {
+        identity: identity(id),
+        leader: Some(MemberId(leader)),
+        learner: false,
+        applied: id,
+    };
+    Witness {
+        list: MemberList {
+            cluster: ClusterId(9),
+            members: (1..=voters).map(|id| (MemberId(id), voter.clone())).collect(),
+        },
+        raft: RaftStatus {
+            status,
+            term,
+            committed: id,
+            version: None,
+        },
+    }
+}
+
+#[test]
+fn witnesses_and_their_leader_must_be_a_quorum_without_the_sick_member() {
+    let proves = |witnesses: &[Witness]| others(identity(1), witnesses);
+    assert_eq!(proves(&[witness(2, 3, 5, 3)]), Some(Others::Serve));
+    assert_eq!(proves(&[witness(2, 3, 5, 5), witness(4, 3, 5, 5)]), Some(Others::Serve));
+    let successor = MemberId(3);
+    assert_eq!(
+        proves(&[witness(2, 1, 5, 3), witness(3, 1, 5, 3)]),
+        Some(Others::Follow { successor })
+    );
+    // The sick member's vote may be what keeps this leader serving.
+    assert_eq!(proves(&[witness(3, 3, 5, 3), witness(1, 3, 5, 3)]), None);
+    assert_eq!(proves(&[witness(2, 3, 5, 5), witness(2, 3, 5, 5)]), None);
+    assert_eq!(proves(&[witness(2, 3, 5, 3), witness(3, 1, 6, 3)]), None);
+    let mut stranger = witness(2, 3, 5, 3);
+    stranger.raft.status.identity.cluster = ClusterId(8);
+    assert_eq!(proves(&[stranger]), None);
+}
