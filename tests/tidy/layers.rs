@@ -24,7 +24,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "agent/src/",
         parent: &["sidecar"],
-        order: "run, supervise, install > agent > act > report > maintenance > observe > leadership, rollback > member > context, metrics > clock, flags",
+        order: "run, supervise, install > agent > act > report > maintenance, sickness > observe > leadership, rollback > member > context, metrics > clock, flags",
     },
     Layers {
         program: "crates/api/src/",
@@ -44,7 +44,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "crates/membership/src/",
         parent: &[],
-        order: "decide > running > starting > recovery > advice, backoff, leader_change, quorum, rejoin, transferee > types > timing",
+        order: "decide, sickness > running > starting > recovery > advice, backoff, leader_change, quorum, rejoin, transferee > types > timing",
     },
     Layers {
         program: "operator/src/",

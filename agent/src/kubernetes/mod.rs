@@ -11,6 +11,7 @@ pub(crate) mod events;
 pub(crate) mod mock_api;
 mod peers;
 mod publish;
+mod quorum_check;
 mod replacement;
 mod stateful_set;
 mod workload;
@@ -27,6 +28,7 @@ pub(crate) use declared_users::ListError;
 pub(crate) use events::writer::EventWriter;
 pub(crate) use peers::{PeerAddress, Slices};
 pub(crate) use publish::{LeaderView, Publisher};
+pub(crate) use quorum_check::QuorumCheck;
 pub(crate) use workload::WorkloadReader;
 
 use self::stateful_set::SeatSet;

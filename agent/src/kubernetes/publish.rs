@@ -129,7 +129,7 @@ fn patch(status: serde_json::Value) -> serde_json::Value {
 }
 
 /// The channels to the tasks that publish each part of the status when it changes.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Publisher {
     pub(crate) seat: watch::Sender<Option<SeatStatus>>,
     /// The members, while the local etcd is the leader.

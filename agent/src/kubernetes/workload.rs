@@ -14,6 +14,7 @@ use muster_api::crd::cluster::is_etcd_cluster;
 use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::defragmentation::Defragmentation;
 use muster_api::crd::leader_change::LeaderChange;
+use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::protocol::declared_users;
 use muster_api::protocol::rollback::record as rollback;
@@ -55,6 +56,7 @@ pub(crate) struct WorkloadReader {
     early_compaction: watch::Sender<EarlyCompaction>,
     defragmentation: watch::Sender<Defragmentation>,
     slow_disk_policy: watch::Sender<SlowDiskPolicy>,
+    sick_member_policy: watch::Sender<SickMemberPolicy>,
     rolls: watch::Sender<bool>,
     size_limit: watch::Sender<Option<u64>>,
 }
@@ -80,6 +82,7 @@ impl WorkloadReader {
             early_compaction: watch::Sender::new(EarlyCompaction::Disabled),
             defragmentation: watch::Sender::new(Defragmentation::MANUAL),
             slow_disk_policy: watch::Sender::new(SlowDiskPolicy::Report),
+            sick_member_policy: watch::Sender::new(SickMemberPolicy::Report),
             rolls: watch::Sender::new(false),
             size_limit: watch::Sender::new(None),
         }
@@ -153,6 +156,10 @@ impl WorkloadReader {
 
     pub(crate) fn slow_disk_policy(&self) -> SlowDiskPolicy {
         *self.slow_disk_policy.borrow()
+    }
+
+    pub(crate) fn sick_member_policy(&self) -> SickMemberPolicy {
+        *self.sick_member_policy.borrow()
     }
 
     /// Whether a rollout is in progress.
@@ -277,6 +284,7 @@ impl WorkloadReader {
         self.early_compaction.send_replace(EarlyCompaction::of(set));
         self.defragmentation.send_replace(Defragmentation::of(set));
         self.slow_disk_policy.send_replace(SlowDiskPolicy::of(set));
+        self.sick_member_policy.send_replace(SickMemberPolicy::of(set));
         self.leader_change.send_replace(LeaderChange::of(set));
         self.rolls.send_replace(set.rolls());
         self.size_limit.send_replace(set.size_limit());

@@ -11,8 +11,8 @@
 //!
 //! Until there is a WAL, the launcher requests a new plan after a failed start, because the kubelet's restart backoff
 //! would slow down joining. After that, the container exits whenever etcd does, so that crashes show in its restart
-//! count. The exception is an etcd that stops because its member is leaving: the pod is about to terminate, and a
-//! container restart would only delay that.
+//! count. The exception is an etcd that the agent stops, because its member is leaving or cannot serve: a container
+//! restart would only delay the pod's termination or the member's return.
 
 use std::io;
 use std::path::Path;
@@ -27,6 +27,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::config::LaunchConfig;
 use super::link::{LinkEvent, keep_connected};
+use super::locking::Locking;
 use super::prepare::Preparations;
 use super::readiness::Readiness;
 use super::stop::{GracefulStop, KillCause};
@@ -36,10 +37,8 @@ use crate::net::backoff::Backoff;
 use crate::pod::environment;
 use crate::process::child::{self, Ended};
 use crate::socket::protocol::{Activity, Exit, FromAgent, LaunchId, Lock, StartOrder, ToAgent};
-use crate::volume::{VolumeLock, wal};
+use crate::volume::wal;
 
-/// The interval between attempts to lock the volume.
-const LOCK_RETRY: Duration = Duration::from_millis(500);
 /// The initial and maximum backoff before another plan is requested.
 const MIN_BACKOFF: Duration = Duration::from_millis(100);
 const MAX_BACKOFF: Duration = Duration::from_secs(2);
@@ -94,11 +93,7 @@ pub(crate) async fn run(
     let mut launcher = Launch {
         config,
         launch_id,
-        lock: None,
-        lock_state: Lock::Failed {
-            why: "not tried yet".to_owned(),
-        },
-        lock_retry: Some(Instant::now()),
+        lock: Locking::new(),
         link: None,
         events,
         etcd: None,
@@ -115,7 +110,7 @@ pub(crate) async fn run(
         stop: None,
         killed: None,
     };
-    launcher.tick(Instant::now());
+    launcher.tick(Instant::now()).await;
     let status = launcher.run(&mut signals, signal(SignalKind::child())?).await;
     connecting.abort();
     Ok(status)
@@ -124,9 +119,7 @@ pub(crate) async fn run(
 struct Launch {
     config: LaunchConfig,
     launch_id: LaunchId,
-    lock: Option<VolumeLock>,
-    lock_state: Lock,
-    lock_retry: Option<Instant>,
+    lock: Locking,
     link: Option<mpsc::UnboundedSender<ToAgent>>,
     events: mpsc::Receiver<LinkEvent>,
     etcd: Option<RunningEtcd>,
@@ -175,7 +168,7 @@ impl Launch {
         loop {
             let wal_deadline = self.etcd.as_ref().and_then(|etcd| etcd.wal_deadline);
             let stop = self.stop.as_ref().map(|stop| stop.due);
-            let dues = [self.lock_retry, self.request_at, stop, self.undrain_at, wal_deadline];
+            let dues = [self.lock.due, self.request_at, stop, self.undrain_at, wal_deadline];
             let due = dues.into_iter().flatten().min();
             let status = tokio::select! {
                 Some(event) = self.events.recv() => self.handle(event).await,
@@ -186,7 +179,7 @@ impl Launch {
                     self.collect().await
                 }
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
-                    self.tick(Instant::now());
+                    self.tick(Instant::now()).await;
                     None
                 }
             };
@@ -197,9 +190,10 @@ impl Launch {
     }
 
     /// Handles expired timers.
-    fn tick(&mut self, now: Instant) {
-        if self.lock_retry.is_some_and(|at| at <= now) {
-            self.try_lock(now);
+    async fn tick(&mut self, now: Instant) {
+        let is_due = self.lock.due.is_some_and(|at| at <= now);
+        if is_due && self.lock.attempt(&self.config.root).await && self.request_at.is_none() {
+            self.request_plan();
         }
         if self.request_at.is_some_and(|at| at <= now) {
             self.request_at = None;
@@ -237,34 +231,24 @@ impl Launch {
         }
     }
 
-    fn try_lock(&mut self, now: Instant) {
-        let state = match VolumeLock::try_acquire(&self.config.root) {
-            Ok(Some(lock)) => {
-                self.lock = Some(lock);
-                Lock::Held
-            }
-            Ok(None) => Lock::Taken,
-            Err(error) => Lock::Failed { why: error.to_string() },
-        };
-        self.lock_retry = self.lock.is_none().then_some(now + LOCK_RETRY);
-        if self.lock_state == state {
+    /// Stops an etcd that cannot serve, so that its clients reconnect.
+    fn restart(&mut self, plan: u64, disk_hangs: bool) {
+        let Some(etcd) = self.etcd.as_ref().filter(|etcd| etcd.order.plan == plan) else {
             return;
-        }
-        self.lock_state = state;
-        match &self.lock_state {
-            Lock::Held => {}
-            Lock::Taken => tracing::info!("waiting for another process to release the volume lock"),
-            Lock::Failed { why } => tracing::warn!("waiting for the volume lock: {why}"),
-        }
-        if self.request_at.is_none() {
-            self.request_plan();
+        };
+        self.readiness.send_modify(Readiness::note_restart);
+        if disk_hangs {
+            self.stop = Some(GracefulStop::unhurried(etcd.pid, Instant::now() + STOP_TIMEOUT));
+            self.stop_etcd(SignalKind::terminate(), STOP_TIMEOUT);
+        } else {
+            child::kill(etcd.pid, KILL);
         }
     }
 
     fn request_plan(&self) {
         if self.etcd.is_none() && self.shutdown.is_none() {
             self.send(ToAgent::AskPlan {
-                lock: self.lock_state.clone(),
+                lock: self.lock.state.clone(),
             });
         }
     }
@@ -289,7 +273,7 @@ impl Launch {
                 self.undrain_at = drained.then(|| Instant::now() + UNDRAIN_AFTER);
             }
             LinkEvent::Message(FromAgent::Start(order)) => {
-                if self.etcd.is_some() || self.lock.is_none() || self.shutdown.is_some() {
+                if self.etcd.is_some() || self.lock.state != Lock::Held || self.shutdown.is_some() {
                     tracing::warn!(order.plan, "ignoring an unrequested start plan");
                     return None;
                 }
@@ -310,6 +294,8 @@ impl Launch {
                     self.stop_etcd(SignalKind::terminate(), LEAVE_TIMEOUT);
                 }
             }
+            LinkEvent::Message(FromAgent::Withdraw) => self.readiness.send_modify(Readiness::withdraw),
+            LinkEvent::Message(FromAgent::Restart { plan, disk_hangs }) => self.restart(plan, disk_hangs),
             LinkEvent::Message(FromAgent::Drain { drain }) => {
                 self.readiness.send_modify(|readiness| readiness.draining = drain);
             }
@@ -330,7 +316,7 @@ impl Launch {
             },
             None => Activity::Idle,
         };
-        let lock = self.lock_state.clone();
+        let lock = self.lock.state.clone();
         self.send(ToAgent::Hello {
             launch_id: self.launch_id,
             lock,
@@ -398,7 +384,7 @@ impl Launch {
             tail,
         });
         self.readiness
-            .send_modify(|readiness| readiness.note_run(Some(data_dir)));
+            .send_modify(|readiness| readiness.note_run(Some((pid, data_dir))));
         self.send(ToAgent::Started { pid: child.id(), plan });
         Ok(())
     }
@@ -436,10 +422,12 @@ impl Launch {
     }
 
     async fn ended(&mut self, plan: u64, ended: Option<Ended>, kept: Kept, data_dir: &Path) -> Option<u8> {
-        // A directory that cannot be read is not known to be empty.
-        let had_wal = wal::has_wal(data_dir).unwrap_or(true);
-        // A WAL without a commit has no acknowledged writes, and the next start does not use it.
-        let had_wal = had_wal && !wal::is_unborn(data_dir).unwrap_or(false);
+        // A directory that cannot be read is not known to be empty. A WAL without a commit has no acknowledged writes, and
+        // the next start does not use it.
+        let has_wal = || wal::has_wal(data_dir).unwrap_or(true) && !wal::is_unborn(data_dir).unwrap_or(false);
+        // A sick member has served, and its volume may hang.
+        let was_sick = ended.is_some() && self.readiness.borrow().restarting;
+        let had_wal = was_sick || has_wal();
         let exit = Exit {
             plan,
             code: ended.and_then(Ended::code),
@@ -449,7 +437,7 @@ impl Launch {
             had_wal,
         };
         self.send(ToAgent::Exited(exit.clone()));
-        let meant = std::mem::take(&mut self.stopped_to_leave);
+        let meant = std::mem::take(&mut self.stopped_to_leave) || was_sick;
         let left = meant || (self.leaving && exit.code == Some(0));
         self.leaving = false;
         self.unreported = Some(exit);

@@ -8,17 +8,17 @@
 //!   db.tmp.123 is created ──▶ grows ──▶ replaces db ──▶ is read ──▶ etcd responds
 //! ```
 
-use std::ffi::OsString;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::Path;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use muster_api::protocol::names::METRICS_PORT;
 use muster_http::{Answer, StatusCode};
 use tokio::sync::{Notify, watch};
+use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::readiness::{Readiness, is_healthy};
+use crate::volume::copies::{Copies, copies};
 
 /// The polling intervals for a healthy etcd if the kubelet does not probe, and for an unresponsive etcd.
 const MAX_INTERVAL: Duration = Duration::from_secs(15);
@@ -33,12 +33,6 @@ const UNRESPONSIVE_TIMEOUT: Duration = Duration::from_secs(45);
 /// How long the copy may stay unchanged before defragmentation is considered stalled. etcd syncs the copy every 10,000
 /// keys, and finally reads all of it from disk. This allows for 8 GB, etcd's recommended maximum, at 30 MB/s.
 const STALL_TIMEOUT: Duration = Duration::from_secs(300);
-/// The prefix of the copy's file name in all etcd releases. The rest is random.
-const COPY: &str = "db.tmp";
-
-/// The name, size and mtime of each temporary copy of the database. An mtime is never compared with a clock.
-type Copies = Vec<(OsString, u64, Option<SystemTime>)>;
-
 /// The evidence that the running etcd is alive.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Liveness {
@@ -98,8 +92,19 @@ impl Liveness {
     }
 }
 
-/// Checks etcd after each liveness probe, and tracks its copies while it is unresponsive. Runs until dropped.
+/// Keeps `life` up to date until dropped. The restart of a sick member counts as a first start, however long a hung disk delays
+/// it: a container restart would only add the kubelet's backoff.
 pub(super) async fn watch(mut etcd: watch::Receiver<Readiness>, life: &watch::Sender<Liveness>, probed: &Notify) {
+    while etcd.wait_for(|now| !now.restarting).await.is_ok() {
+        tokio::select! {
+            () = check(etcd.clone(), life, probed) => return,
+            _ = etcd.wait_for(|now| now.restarting) => drop(life.send_replace(Liveness::default())),
+        }
+    }
+}
+
+/// Checks etcd after each liveness probe, and tracks its copies while it is unresponsive.
+async fn check(mut etcd: watch::Receiver<Readiness>, life: &watch::Sender<Liveness>, probed: &Notify) {
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, METRICS_PORT));
     let mut kept = None;
     while let Ok(run) = etcd
@@ -108,7 +113,10 @@ pub(super) async fn watch(mut etcd: watch::Receiver<Readiness>, life: &watch::Se
         .map(|now| now.runs.clone())
     {
         let answers = is_healthy(address, "/livez", CHECK_TIMEOUT, &mut kept).await;
-        let written = run.as_deref().filter(|_| !answers).map(copies);
+        let written = match run.filter(|_| !answers) {
+            Some((_, data_dir)) => Some(spawn_blocking(move || copies(&data_dir)).await.unwrap_or_default()),
+            None => None,
+        };
         life.send_modify(|life| life.note(written, Instant::now()));
         match answers {
             true => _ = timeout(MAX_INTERVAL, probed.notified()).await,
@@ -116,20 +124,6 @@ pub(super) async fn watch(mut etcd: watch::Receiver<Readiness>, life: &watch::Se
             false => sleep(STARTUP_INTERVAL).await,
         }
     }
-}
-
-/// Lists the copies in a data directory, and skips unreadable entries.
-fn copies(data_dir: &Path) -> Copies {
-    let entries = std::fs::read_dir(data_dir.join("member/snap")).into_iter().flatten();
-    let copies = entries.flatten().filter_map(|entry| {
-        let name = entry.file_name();
-        let found = entry.metadata().ok()?;
-        let is_copy = name.as_encoded_bytes().starts_with(COPY.as_bytes());
-        is_copy.then(|| (name, found.len(), found.modified().ok()))
-    });
-    let mut copies: Copies = copies.collect();
-    copies.sort();
-    copies
 }
 
 #[cfg(test)]

@@ -1,16 +1,19 @@
-//! The launcher's HTTP server for the kubelet's startup, readiness and liveness probes.
+//! The launcher's HTTP server for the kubelet's startup, readiness and liveness probes, and for the agent's look at etcd.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use muster_http::{Answer, StatusCode};
 use tokio::net::TcpListener;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::liveness::{self, Liveness};
 use super::readiness::{self, Readiness};
+use super::threads::is_runnable;
+use crate::socket::protocol::RUNNABLE_PATH;
 
 /// How long a probe is held open for a change: etcd becoming started, ready or not ready. The kubelet would probe again
 /// only after 1 s, and a leaving member serves until no Service sends it clients.
@@ -37,6 +40,13 @@ pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
         async move {
             match asked.as_str() {
                 "/livez" => signs.borrow().answer(answers.borrow().runs.is_some(), Instant::now()),
+                RUNNABLE_PATH => {
+                    let pid = answers.borrow().runs.as_ref().map(|(pid, _)| *pid);
+                    match pid {
+                        Some(pid) => Answer::text(StatusCode::OK, is_runnable(pid).await.to_string()),
+                        None => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "etcd is not running\n"),
+                    }
+                }
                 "/startz" => {
                     _ = timeout(PROBE_HOLD, signs.wait_for(Liveness::has_started)).await;
                     signs.borrow().answer_start()

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use muster_api::protocol::names::METRICS_PORT;
 use muster_http::{Answer, StatusCode};
+use rustix::process::Pid;
 use tokio::net::TcpStream;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
@@ -30,8 +31,10 @@ const MISSES: u8 = 2;
 /// The readiness, and the facts behind it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Readiness {
-    /// The data directory, if etcd is running.
-    pub(super) runs: Option<PathBuf>,
+    /// The process and its data directory, if etcd is running.
+    pub(super) runs: Option<(Pid, PathBuf)>,
+    /// True from the order to restart an etcd that cannot serve until the next one starts.
+    pub(super) restarting: bool,
     /// True if the agent wants Services to send no new clients.
     pub(crate) draining: bool,
     /// True if etcd is shutting down. It still responds for a while, but must get no new clients, even without
@@ -44,13 +47,24 @@ pub(crate) struct Readiness {
 
 impl Readiness {
     /// Records that etcd has started with this data directory, or has exited. Either resets its readiness.
-    pub(crate) fn note_run(&mut self, runs: Option<PathBuf>) {
+    pub(crate) fn note_run(&mut self, runs: Option<(Pid, PathBuf)>) {
+        self.restarting &= runs.is_none();
         (self.runs, self.ready, self.misses, self.stopping) = (runs, false, 0, false);
     }
 
     /// Records that etcd was signaled to shut down.
     pub(super) fn note_stopping(&mut self) {
         self.stopping = true;
+    }
+
+    /// Records the order to restart etcd.
+    pub(super) fn note_restart(&mut self) {
+        (self.stopping, self.restarting) = (true, true);
+    }
+
+    /// Tolerates no more failed checks, because other members serve. The next successful check ends this.
+    pub(super) fn withdraw(&mut self) {
+        self.ready = false;
     }
 
     /// Records the result of a check.
@@ -155,7 +169,7 @@ mod tests {
     #[test]
     fn readiness_tolerates_two_failed_checks() {
         let mut readiness = Readiness::default();
-        readiness.note_run(Some("data".into()));
+        readiness.note_run(Some((Pid::INIT, "data".into())));
         readiness.note_check(false);
         assert!(!is_ready(&readiness));
         readiness.note_check(true);
@@ -172,7 +186,7 @@ mod tests {
     #[test]
     fn a_pod_is_not_ready_while_it_drains_or_etcd_stops() {
         let mut readiness = Readiness::default();
-        readiness.note_run(Some("data".into()));
+        readiness.note_run(Some((Pid::INIT, "data".into())));
         readiness.note_check(true);
         readiness.draining = true;
         assert!(!is_ready(&readiness));
@@ -184,7 +198,7 @@ mod tests {
         readiness.note_run(None);
         assert!(!is_ready(&readiness));
         // A restarted etcd must report ready again.
-        readiness.note_run(Some("data".into()));
+        readiness.note_run(Some((Pid::INIT, "data".into())));
         assert!(!is_ready(&readiness));
     }
 
@@ -211,7 +225,7 @@ mod tests {
             answer.unwrap().status()
         };
         let ready = ask_while(|now| {
-            now.note_run(Some("data".into()));
+            now.note_run(Some((Pid::INIT, "data".into())));
             now.note_check(true);
         });
         assert_eq!(ready.await, StatusCode::OK);

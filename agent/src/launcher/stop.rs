@@ -58,10 +58,20 @@ impl GracefulStop {
     pub(super) fn new(pid: Pid, data_dir: &Path, deadline: Instant) -> Self {
         let data_dir = data_dir.canonicalize().ok().filter(|dir| holds(pid, dir) == Some(true));
         Self {
-            pid,
             data_dir,
-            deadline,
             requests: JoinSet::from_iter([requests::finished()]),
+            ..Self::unhurried(pid, deadline)
+        }
+    }
+
+    /// A shutdown that only the deadline cuts short. While a thread is blocked on a hung disk, a killed etcd would keep its
+    /// sockets, so it must get to close them itself.
+    pub(super) fn unhurried(pid: Pid, deadline: Instant) -> Self {
+        Self {
+            pid,
+            data_dir: None,
+            deadline,
+            requests: JoinSet::new(),
             due: Instant::now() + CHECK_INTERVAL,
         }
     }

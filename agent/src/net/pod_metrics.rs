@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use muster_http::StatusCode;
+use muster_membership::sickness::Counters;
 
 use crate::net::address::host_of;
 use crate::net::http_get::http_get;
@@ -13,6 +14,13 @@ const FORGOTTEN: &str = "etcd_debugging_mvcc_compact_revision";
 /// The numbers of compactions that etcd has begun and finished since it started.
 const BEGUN: &str = "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count";
 const FINISHED: &str = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count";
+
+/// The gauges of work during which etcd serves no reads.
+const LONG_WORK: [&str; 3] = [
+    "etcd_disk_defrag_inflight",
+    "etcd_network_snapshot_receive_inflights_total",
+    "etcd_server_snapshot_apply_in_progress_total",
+];
 
 /// The scraped metrics of one process.
 pub(crate) struct MetricsPage(String);
@@ -80,6 +88,15 @@ impl MetricsPage {
     /// Whether a watcher of this etcd has yet to be sent past revisions.
     pub(crate) fn has_slow_watchers(&self) -> bool {
         self.count("etcd_debugging_mvcc_slow_watcher_total", "") > 0
+    }
+
+    /// The counters that show whether this etcd makes progress.
+    pub(crate) fn progress(&self) -> Counters {
+        Counters {
+            applied: self.count("etcd_server_proposals_applied_total", ""),
+            has_leader: self.count("etcd_server_has_leader", "") > 0,
+            is_busy: LONG_WORK.iter().any(|name| self.count(name, "") > 0),
+        }
     }
 
     /// The number of live keys.

@@ -14,6 +14,7 @@ use super::member::LocalMember;
 use super::metrics::AgentMetrics;
 use super::observe::Observer;
 use super::report::Reporter;
+use super::sickness::Sickness;
 use crate::socket::server::LeaveRequest;
 
 /// The agent of one seat.
@@ -23,6 +24,7 @@ pub(super) struct Agent {
     member: LocalMember,
     observer: Observer,
     maintenance: Maintenance,
+    sickness: Arc<Sickness>,
     reporter: Reporter,
     executor: Executor,
     metrics: AgentMetrics,
@@ -34,6 +36,7 @@ impl Agent {
     pub(super) fn new(
         ctx: Arc<Context>,
         maintenance: Maintenance,
+        sickness: Arc<Sickness>,
         reporter: Reporter,
         metrics: AgentMetrics,
         hint: watch::Receiver<Option<Workload>>,
@@ -45,6 +48,7 @@ impl Agent {
             executor: Executor::new(ctx.clone(), snapshot),
             ctx,
             maintenance,
+            sickness,
             reporter,
             metrics,
         }
@@ -67,6 +71,7 @@ impl Agent {
 
     /// Records on the volume what was observed, and updates the maintenance tasks.
     pub(super) fn maintain(&mut self, now: Time) {
+        self.sickness.update(&self.member.view(self.reporter.leads()));
         self.executor.record_membership(&mut self.member, now);
         let marker = self.maintenance.update(&self.member.view(self.reporter.leads()));
         act::record_storage(&mut self.member, marker);

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use muster_api::protocol::names::{CLIENT_PORT, Names};
 use muster_api::protocol::transport::PeerListener;
-use muster_membership::{Seat, Time};
+use muster_membership::{Me, Seat, Time};
 
 use crate::etcd::{Etcd, PendingRequests, is_disk_full};
 use crate::kubernetes::{BirthStore, Kubernetes, PeerAddress, WorkloadReader};
@@ -81,6 +81,16 @@ impl Context {
         at.since(self.now())
     }
 
+    /// This seat, before its volume has been read.
+    pub(crate) fn me(&self) -> Me {
+        Me {
+            seat: self.seat,
+            name: self.config.pod.clone(),
+            peer_url: self.peer_url(self.config.certificates.transport().listeners()[0]),
+            volume: String::new(),
+        }
+    }
+
     /// This member's peer URL on the given listener.
     pub(crate) fn peer_url(&self, listener: PeerListener) -> String {
         let seat = self.seat.0;
@@ -100,6 +110,15 @@ impl Context {
     /// The client URL of another pod.
     pub(crate) fn client_url(&self, address: &PeerAddress) -> String {
         format!("{}://{}:{CLIENT_PORT}", self.config.certificates.scheme(), address.host)
+    }
+
+    /// The DNS name of a seat's pod, as its address.
+    pub(crate) fn address_by_name(&self, seat: Seat) -> PeerAddress {
+        PeerAddress {
+            host: self.names.peer_host(seat.0, &self.config.namespace, &self.domain),
+            uid: None,
+            terminating: false,
+        }
     }
 
     /// The loopback address of a port of this pod.

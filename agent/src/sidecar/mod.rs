@@ -17,4 +17,5 @@ mod observe;
 mod report;
 mod rollback;
 pub(crate) mod run;
+mod sickness;
 pub(crate) mod supervise;

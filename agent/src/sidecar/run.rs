@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use muster_api::protocol::names::{AGENT_PORT, REPORT_PORT};
 use muster_membership::{Workload, timing};
+use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
 
 use super::agent::Agent;
@@ -13,6 +14,7 @@ use super::context::Context;
 use super::maintenance::Maintenance;
 use super::metrics::{AgentMetrics, count_requests};
 use super::report::{Reporter, http};
+use super::sickness::Sickness;
 use crate::kubernetes::{ApiClock, EventWriter, Kubernetes, Publisher, WorkloadReader, connect};
 use crate::net::request_counts::RequestCounts;
 use crate::pod::config::Config;
@@ -23,7 +25,13 @@ use crate::socket::server::{self, AgentSocket, LauncherState, LeaveRequest};
 /// # Errors
 /// Startup failed in a way that a retry cannot fix: the configuration, the socket or a port.
 pub(crate) async fn run(config: Config) -> anyhow::Result<()> {
-    let (mut agent, mut wake_ups) = start(config).await?;
+    let (agent, wake_ups) = start(config).await?;
+    // The loop blocks whenever the volume does. On a thread of its own, it cannot take the probes, the reports and the rule for
+    // a sick member with it.
+    Ok(tokio::task::spawn_blocking(|| Handle::current().block_on(run_loop(agent, wake_ups))).await?)
+}
+
+async fn run_loop(mut agent: Agent, mut wake_ups: WakeUps) {
     let mut needs = BTreeSet::new();
     loop {
         agent.observe(&needs).await;
@@ -74,8 +82,17 @@ async fn start(config: Config) -> anyhow::Result<(Agent, WakeUps)> {
     )
     .await?;
     let maintenance = Maintenance::start(&ctx, &publisher, &events)?;
-    let reporter = Reporter::new(ctx.clone(), publisher, events, report_sender);
-    let agent = Agent::new(ctx, maintenance, reporter, metrics, hint, wake_ups.snapshot.clone());
+    let sickness = Sickness::start(&ctx, events.clone(), metrics.sick_restarts.clone());
+    let reporter = Reporter::start(ctx.clone(), publisher, events, report_sender, sickness.outcome());
+    let agent = Agent::new(
+        ctx,
+        maintenance,
+        sickness,
+        reporter,
+        metrics,
+        hint,
+        wake_ups.snapshot.clone(),
+    );
     Ok((agent, wake_ups))
 }
 

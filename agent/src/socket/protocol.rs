@@ -33,6 +33,9 @@ use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 /// Path of the agent's socket.
 pub(crate) const SOCKET: &str = "/run/muster/agent.sock";
 
+/// The path on the launcher's port that says whether etcd uses a CPU or waits for one, as a JSON boolean.
+pub(crate) const RUNNABLE_PATH: &str = "/runnable";
+
 /// The interval between the agent's heartbeats to a waiting hook.
 pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 
@@ -218,6 +221,14 @@ pub(crate) enum FromAgent {
     Stop,
     /// Stop etcd because its member is leaving, and then request a plan.
     End,
+    /// Fail the readiness probe until etcd reports ready again.
+    Withdraw,
+    /// Stop the etcd of this plan because it cannot serve, and then request a plan.
+    Restart {
+        plan: u64,
+        /// If false, etcd is killed at once.
+        disk_hangs: bool,
+    },
     /// Start or stop failing the readiness probe.
     Drain { drain: bool },
     /// The member is about to be removed, which makes etcd exit with 0. The container must keep running.

@@ -126,20 +126,16 @@ impl LauncherHandle {
     /// Orders the start of etcd. The phase is [`LauncherPhase::Starting`] at once, so that no plan is sent twice.
     pub(crate) fn send_start(&self, order: StartOrder) -> Result<(), NotConnected> {
         let plan = order.plan;
-        self.shared.send(FromAgent::Start(order))?;
-        self.shared
-            .state
-            .send_modify(|state| state.phase = LauncherPhase::Starting { plan });
-        Ok(())
+        self.shared.order(FromAgent::Start(order), |state| {
+            state.phase = LauncherPhase::Starting { plan }
+        })
     }
 
     /// Orders a preparation, which counts as running at once.
     pub(crate) fn send_prepare(&self, order: PrepareOrder) -> Result<(), NotConnected> {
-        self.shared.send(FromAgent::Prepare(order))?;
-        self.shared
-            .state
-            .send_modify(|state| state.preparer = Some(Preparer::Running));
-        Ok(())
+        self.shared.order(FromAgent::Prepare(order), |state| {
+            state.preparer = Some(Preparer::Running)
+        })
     }
 
     /// Stops etcd. The launcher then requests a plan.
@@ -149,9 +145,18 @@ impl LauncherHandle {
 
     /// Starts or stops failing the readiness probe of the etcd container.
     pub(crate) fn send_drain(&self, drain: bool) -> Result<(), NotConnected> {
-        self.shared.send(FromAgent::Drain { drain })?;
-        self.shared.state.send_modify(|state| state.draining = drain);
-        Ok(())
+        self.shared
+            .order(FromAgent::Drain { drain }, |state| state.draining = drain)
+    }
+
+    /// Fails the readiness probe until etcd reports ready again.
+    pub(crate) fn send_withdraw(&self) -> Result<(), NotConnected> {
+        self.shared.send(FromAgent::Withdraw)
+    }
+
+    /// Stops the etcd of this plan, which cannot serve. The launcher then requests a plan.
+    pub(crate) fn send_restart(&self, plan: u64, disk_hangs: bool) -> Result<(), NotConnected> {
+        self.shared.send(FromAgent::Restart { plan, disk_hangs })
     }
 
     /// Notifies the launcher that etcd is about to exit because its member is being removed.
@@ -175,6 +180,14 @@ impl Shared {
         link.as_ref()
             .and_then(|link| link.send(message).ok())
             .ok_or(NotConnected)
+    }
+
+    /// Sends an order and records its effect under one lock, because another thread receives the launcher's reply.
+    fn order(&self, message: FromAgent, effect: impl FnOnce(&mut LauncherState)) -> Result<(), NotConnected> {
+        let is_sent = self
+            .state
+            .send_if_modified(|state| self.send(message).map(|()| effect(state)).is_ok());
+        is_sent.then_some(()).ok_or(NotConnected)
     }
 
     /// True if `link` belongs to the launcher that connected last.

@@ -4,6 +4,11 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use rustix::io::Errno;
+
+/// The errors of a device or a mount that has failed.
+const BROKEN: [Errno; 4] = [Errno::IO, Errno::ROFS, Errno::STALE, Errno::NOTCONN];
+
 /// A failure to read or write the volume.
 #[derive(Debug, thiserror::Error)]
 pub enum VolumeError {
@@ -17,6 +22,21 @@ pub enum VolumeError {
         /// The underlying error.
         source: io::Error,
     },
+    /// The device or its mount has failed. A container restart keeps the mount.
+    #[error(
+        "cannot {what} {path}: {source}. The disk or its mount has failed: delete the pod, so that the volume is mounted \
+         again. If the error remains, replace the member with kubectl muster replace",
+        path = path.display()
+    )]
+    Broken {
+        /// The operation, as a verb.
+        what: &'static str,
+        /// The affected file or directory.
+        path: PathBuf,
+        /// The underlying error.
+        source: io::Error,
+    },
+
     /// The pod's user has no access.
     #[error(
         "cannot {what} {path}: {source}{owner}. The volume may ignore fsGroup, as NFS and hostPath do: set \
@@ -123,6 +143,11 @@ impl VolumeError {
                 path: path.to_owned(),
                 source,
                 owner: owner(path).unwrap_or_default(),
+            },
+            _ if Errno::from_io_error(&source).is_some_and(|errno| BROKEN.contains(&errno)) => Self::Broken {
+                what,
+                path: path.to_owned(),
+                source,
             },
             _ => Self::Io {
                 what,

@@ -4,6 +4,7 @@
 //! /var/lib/etcd
 //! ├── identity.json     the volume's identity (see [`identity`])
 //! ├── lock              held by the launcher while it runs (see [`lock`])
+//! ├── .probe            rewritten to find a disk that hangs or fails (see [`probe`])
 //! ├── snapshot-….db     the snapshot to bootstrap from (see [`snapshot`])
 //! ├── staged/           the snapshot and the data for a rollback (see [`staged`])
 //! ├── data/             etcd's data directory
@@ -19,12 +20,14 @@
 //! completes interrupted archiving.
 
 pub(crate) mod archive;
+pub(crate) mod copies;
 pub(crate) mod database;
 mod error;
 mod foreign;
 pub(crate) mod identity;
 mod layout;
 pub(crate) mod lock;
+pub(crate) mod probe;
 mod snapshot;
 pub(crate) mod staged;
 #[cfg(test)]
@@ -70,7 +73,11 @@ impl Volume {
                     expected: describe_seat(pod, Some(home)),
                 });
             }
-            Some(identity) => identity,
+            Some(identity) => {
+                // The last agent may have died between renaming the file and syncing the folder.
+                sync_dir(&root)?;
+                identity
+            }
             None => {
                 foreign::refuse(&root)?;
                 // Data that came without an identity may be a copy of a live member's.

@@ -9,9 +9,11 @@ use tokio::task::JoinHandle;
 use super::*;
 use crate::launcher::config::ETCD_BINARY;
 use crate::socket::server::{AgentSocket, LauncherPhase, LauncherState, listen};
+use crate::volume::VolumeLock;
 
 mod from_snapshot;
 mod leaving;
+mod sick;
 mod without_log;
 
 /// A pod's directories and its launcher, with `sh` as etcd.

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use muster_api::values::version::MinorVersion;
-use muster_membership::{AgentReport, EtcdStatus, Identity, Me, Memory, Observed, Reading, Seat, Time, Workload};
+use muster_membership::{AgentReport, EtcdStatus, Identity, Memory, Observed, Reading, Seat, Time, Workload};
 
 use self::connections::FailedConnections;
 use self::drain::DrainProgress;
@@ -84,15 +84,9 @@ impl MemberView<'_> {
 impl LocalMember {
     /// Creates the state before the first observation.
     pub(crate) fn new(ctx: &Arc<Context>) -> Self {
-        let me = Me {
-            seat: ctx.seat,
-            name: ctx.config.pod.clone(),
-            peer_url: ctx.peer_url(ctx.config.certificates.transport().listeners()[0]),
-            volume: String::new(),
-        };
         Self {
             ctx: ctx.clone(),
-            observed: Observed::nothing_yet(me, ctx.new_token()),
+            observed: Observed::nothing_yet(ctx.me(), ctx.new_token()),
             memory: Memory::default(),
             volume: None,
             release: EtcdVersion::default(),
@@ -150,16 +144,10 @@ impl LocalMember {
             .flat_map(|list| list.members.values())
             .filter_map(|m| m.seat);
         let seats: BTreeSet<Seat> = (0..wanted.max(GUESSED_SEATS)).map(Seat).chain(listed).collect();
-        let domain = self.ctx.config.dns_domain();
-        let by_name = |seat: Seat| PeerAddress {
-            host: self.ctx.names.peer_host(seat.0, &self.ctx.config.namespace, &domain),
-            uid: None,
-            terminating: false,
-        };
         seats
             .into_iter()
             .filter(|seat| *seat != self.observed.me.seat)
-            .map(|seat| (seat, by_name(seat)))
+            .map(|seat| (seat, self.ctx.address_by_name(seat)))
             .collect()
     }
 
@@ -210,7 +198,7 @@ pub(crate) fn opened(volume: &mut Option<Volume>) -> anyhow::Result<&mut Volume>
 
 #[cfg(test)]
 mod tests {
-    use muster_membership::{Birth, BirthPhase, ClusterId, Member, MemberId, MemberList};
+    use muster_membership::{Birth, BirthPhase, ClusterId, Me, Member, MemberId, MemberList};
 
     use super::*;
 

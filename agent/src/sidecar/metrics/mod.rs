@@ -41,6 +41,7 @@ const LEAVING_TIMES: [f64; 8] = [0.5, 1.0, 2.0, 5.0, 10.0, 20.0, 60.0, 300.0];
 pub(crate) struct AgentMetrics {
     decisions: Counter,
     actions: Counter,
+    pub(crate) sick_restarts: Counter,
     changes: Family<MembershipChange, Counter>,
     seat: Family<SeatLabels, Gauge>,
     since: Family<SeatLabels, Gauge>,
@@ -68,6 +69,7 @@ impl Default for AgentMetrics {
         Self {
             decisions: Counter::default(),
             actions: Counter::default(),
+            sick_restarts: Counter::default(),
             changes: Family::default(),
             seat: Family::default(),
             since: Family::default(),
@@ -112,6 +114,11 @@ impl AgentMetrics {
         registry.register("decisions", "Decisions made", metrics.decisions.clone());
         registry.register("actions", "Actions attempted", metrics.actions.clone());
         registry.register(
+            "sick_restarts",
+            "Restarts of etcd because it could not serve while a quorum of the other voters did",
+            metrics.sick_restarts.clone(),
+        );
+        registry.register(
             "seat",
             "Current state and reason of the seat, as in /status; the only series has the value 1",
             metrics.seat.clone(),
@@ -144,7 +151,7 @@ impl AgentMetrics {
         );
         metrics.register_membership(&mut registry);
         registry.register_collector(Box::new(CertificateExpiry(config.certificates.clone())));
-        registry.register_collector(Box::new(VolumeUsage(config.volume.clone())));
+        registry.register_collector(Box::new(VolumeUsage(config.volume.clone().into())));
         (metrics, registry)
     }
 

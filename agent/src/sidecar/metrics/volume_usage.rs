@@ -2,22 +2,45 @@
 
 use std::fmt;
 use std::path::PathBuf;
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
 
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
 use prometheus_client::metrics::TypedMetric;
 use prometheus_client::metrics::gauge::ConstGauge;
 
-use crate::volume::usage::usage;
+use crate::volume::usage::{Usage, usage};
+
+/// How long a scrape waits for the volume. It holds up all background tasks meanwhile.
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A collector that measures the volume at this path at each scrape. It exports nothing if that fails, because a stale
 /// value would hide the failure.
 #[derive(Debug)]
-pub(super) struct VolumeUsage(pub(super) PathBuf);
+pub(super) struct VolumeUsage(pub(super) Arc<PathBuf>);
+
+impl VolumeUsage {
+    /// Measures on another thread, because the volume may hang.
+    fn measure(&self) -> Option<Usage> {
+        // The thread of an earlier scrape is still blocked.
+        if Arc::strong_count(&self.0) > 1 {
+            return None;
+        }
+        let (root, (sender, result)) = (self.0.clone(), mpsc::channel());
+        let measure = move || {
+            let found = usage(&root).ok();
+            drop(root);
+            _ = sender.send(found);
+        };
+        std::thread::Builder::new().spawn(measure).ok()?;
+        result.recv_timeout(TIMEOUT).ok()?
+    }
+}
 
 impl Collector for VolumeUsage {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-        let Ok(found) = usage(&self.0) else { return Ok(()) };
+        let Some(found) = self.measure() else { return Ok(()) };
         let archives = u64::try_from(found.archives).unwrap_or(u64::MAX);
         let metrics = [
             ("volume_size_bytes", "Size of the volume's file system", found.size),
@@ -50,7 +73,7 @@ mod tests {
 
     fn text(root: PathBuf) -> String {
         let mut registry = Registry::with_prefix("muster_agent");
-        registry.register_collector(Box::new(VolumeUsage(root)));
+        registry.register_collector(Box::new(VolumeUsage(root.into())));
         let mut text = String::new();
         encode(&mut text, &registry).unwrap();
         text

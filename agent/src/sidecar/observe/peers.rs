@@ -9,7 +9,7 @@ use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, REPORT_PORT};
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::protocol::transport::Transport;
 use muster_api::values::version::MinorVersion;
-use muster_membership::{AgentReport, ClusterId, MemberId, Peer, Reading, Seat, Time};
+use muster_membership::{AgentReport, ClusterId, MemberId, Peer, Reading, Reason, Seat, Time};
 use tokio::sync::Notify;
 
 use super::Observer;
@@ -160,10 +160,18 @@ impl Observer {
             }
             Ok(report)
         };
-        tokio::join!(
+        let responses = tokio::join!(
             timed("a peer's etcd", self.ctx.requests.status(url, PEER_TIMEOUT, enough)),
             timed("a peer's agent", report)
-        )
+        );
+        match responses {
+            // Such an etcd may still respond, and name a leader, but it cannot vote. Its agent cannot act either.
+            (_, Ok(report)) if report.reason == Reason::DiskStalled.name() => {
+                const WHY: &str = "its disk hangs";
+                (Err(Failure::Unknown(WHY.into())), Err(anyhow::anyhow!(WHY)))
+            }
+            responses => responses,
+        }
     }
 }
 

@@ -122,7 +122,8 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
                 }
             });
             let known = join.or(founded);
-            (known, known.is_none().then(|| error.to_string()))
+            let is_io = matches!(error, VolumeError::Io { .. } | VolumeError::Broken { .. });
+            (known, (is_io || known.is_none()).then(|| error.to_string()))
         }
     };
     let archiving = volume
@@ -163,7 +164,32 @@ fn rollback_notes(volume: &Volume) -> RollbackNotes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::volume::Home;
+    use crate::volume::{FoundingClaim, Home};
+
+    #[test]
+    fn an_io_error_makes_the_volume_unreadable_and_a_damaged_header_is_left_to_etcd() {
+        let root = tempfile::tempdir().unwrap();
+        let home = crate::kubernetes::mock_api::config().home();
+        let mut volume = Volume::open(root.path(), "c-0", &home, [7; 16]).unwrap();
+        let claim = FoundingClaim {
+            token: "t".into(),
+            cluster_id: muster_api::HexId(1),
+        };
+        volume.update(|identity| identity.claim = Some(claim)).unwrap();
+        let segment = volume
+            .data_dir()
+            .join("member/wal/0000000000000000-0000000000000000.wal");
+        std::fs::create_dir_all(&segment).unwrap();
+        assert!(
+            disk(&volume, "http://c-0")
+                .unreadable
+                .unwrap()
+                .starts_with("cannot read")
+        );
+        std::fs::remove_dir(&segment).unwrap();
+        std::fs::write(&segment, "damaged").unwrap();
+        assert_eq!(disk(&volume, "http://c-0").unreadable, None);
+    }
 
     #[test]
     fn a_volume_of_format_version_1_is_nameless_until_its_cluster_is_recorded() {

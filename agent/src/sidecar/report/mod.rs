@@ -2,6 +2,7 @@
 //! and in the leader's agent the members.
 
 pub(crate) mod http;
+mod stalled;
 mod state;
 #[cfg(test)]
 mod tests;
@@ -15,6 +16,7 @@ use muster_api::crd::status::{Quorum, SeatPhase, SeatStatus};
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::values::version::MinorVersion;
 use muster_membership::Action;
+use muster_membership::sickness::Finding;
 use muster_membership::{
     ClusterId, Decision, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase, Reason, Time,
     Workload, timing,
@@ -29,6 +31,7 @@ use super::maintenance::Maintenance;
 use super::maintenance::wal_upgrade::ALL;
 use super::member::LocalMember;
 use super::metrics::AgentMetrics;
+use super::sickness::Outcome;
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::EventLog;
 use crate::kubernetes::{EventWriter, LeaderView, Publisher};
@@ -60,16 +63,24 @@ pub(crate) struct Reporter {
     /// The number of voters in the member list that was read last.
     voters: usize,
     transfer: DatabaseTransfer,
+    sickness: watch::Receiver<Outcome>,
 }
 
 impl Reporter {
     /// Creates a reporter that has published nothing yet.
-    pub(crate) fn new(
+    pub(crate) fn start(
         ctx: Arc<Context>,
         publisher: Publisher,
         events: EventWriter,
         report: watch::Sender<Option<StatusReport>>,
+        sickness: watch::Receiver<Outcome>,
     ) -> Self {
+        tokio::spawn(stalled::report(
+            ctx.me(),
+            sickness.clone(),
+            publisher.clone(),
+            report.clone(),
+        ));
         Self {
             ctx,
             publisher,
@@ -79,6 +90,7 @@ impl Reporter {
             state: None,
             voters: 0,
             transfer: DatabaseTransfer::default(),
+            sickness,
         }
     }
 
@@ -92,14 +104,9 @@ impl Reporter {
         metrics: &mut AgentMetrics,
         now: Time,
     ) {
-        let why = self
-            .transfer
-            .message(member, &self.ctx.config.data_dir(), decision, now);
-        let why = match decision.reason {
-            Some(Reason::ApiServerSilent) => format!("{why} (API server: {})", self.ctx.config.api_address()),
-            Some(Reason::Serving) => why,
-            _ => member.connections.explain(why, now),
-        };
+        let finding = self.sickness.borrow().finding.clone();
+        let decision = &with_finding(decision, finding.as_ref(), &member.observed);
+        let why = self.message(member, decision, now);
         let why = maintenance.password_problem().map_or(fitted(why), |it| it.to_string());
         self.note_state(member, decision, &why);
         let Some(state) = &self.state else { return };
@@ -113,7 +120,12 @@ impl Reporter {
             status,
             identity,
             list,
-            quorum: quorum(member, now),
+            quorum: match (&finding, quorum(member, now)) {
+                (Some(Finding::DiskStalled), _) => Quorum::Lost,
+                // A stuck etcd remembers its last leader, which may be itself.
+                (Some(_), Quorum::Ok) => Quorum::Unknown,
+                (_, seen) => seen,
+            },
             voters: self.voters,
             maintenance,
             learner_slots,
@@ -134,16 +146,28 @@ impl Reporter {
         }
         self.report.send_replace(Some(self.status_report(member, &facts)));
         if let Some(phase) = decision.phase {
-            for event in self
-                .event_log
-                .state_seen(phase, quorum(member, now), &why, self.ctx.seat, now)
-            {
+            // The fault of one member says nothing about the cluster's quorum.
+            let is_local = finding.is_some_and(|it| it != Finding::Stuck);
+            let quorum = if is_local { Quorum::Unknown } else { facts.quorum };
+            for event in self.event_log.state_seen(phase, quorum, &why, self.ctx.seat, now) {
                 self.events.send(event);
             }
         }
         let compacted = maintenance.space.compaction_event(now);
         if let Some(event) = compacted.filter(|event| self.event_log.is_new(event, now)) {
             self.events.send(event);
+        }
+    }
+
+    /// The decision's message, with the details that the core does not know.
+    fn message(&mut self, member: &LocalMember, decision: &Decision, now: Time) -> String {
+        let why = self
+            .transfer
+            .message(member, &self.ctx.config.data_dir(), decision, now);
+        match decision.reason {
+            Some(Reason::ApiServerSilent) => format!("{why} (API server: {})", self.ctx.config.api_address()),
+            Some(Reason::Serving | Reason::DiskStalled) => why,
+            _ => member.connections.explain(why, now),
         }
     }
 
@@ -196,7 +220,9 @@ impl Reporter {
 
     /// The members, if the local etcd leads.
     fn leader_view(&self, member: &LocalMember, facts: &Facts<'_>) -> Option<LeaderView> {
-        let leader = facts.status.filter(|s| s.leader == Some(s.identity.member))?;
+        let leader = facts
+            .status
+            .filter(|s| facts.quorum == Quorum::Ok && s.leader == Some(s.identity.member))?;
         let list = facts.list.filter(|list| list.cluster == leader.identity.cluster)?;
         Some(LeaderView {
             confirmed: member.confirmed.clone(),
@@ -223,7 +249,11 @@ impl Reporter {
             since: facts.state.since.clone(),
             quorum: facts.quorum,
             voters: u32::try_from(facts.voters).unwrap_or(u32::MAX),
-            leader: facts.status.and_then(|s| s.leader).map(|id| HexId(id.0)),
+            leader: facts
+                .status
+                .and_then(|s| s.leader)
+                .filter(|_| facts.quorum == Quorum::Ok)
+                .map(|id| HexId(id.0)),
             wanted_seats: match member.observed.hint {
                 Some(Workload::Wants(wanted)) => Some(wanted.0),
                 _ => None,
@@ -252,7 +282,7 @@ impl Reporter {
             defragmentation: facts.maintenance.space.defrag_message(),
             data_hashes: facts.maintenance.data_hashes(),
             disk: Some(facts.maintenance.disk_report()),
-            restarted_seconds_ago: None,
+            restarted_seconds_ago: (self.sickness.borrow().restarted_at).map(|at| self.ctx.now().since(at).as_secs()),
             room: facts.maintenance.space.room().cloned(),
         }
     }
@@ -305,6 +335,15 @@ impl Reporter {
         let voters = member.voters.voters().iter().filter(|_| settled);
         voters.map(|id| HexId(id.0)).collect()
     }
+}
+
+/// The decision, with the reason and the message of a finding that says more.
+fn with_finding(decision: &Decision, finding: Option<&Finding>, observed: &Observed) -> Decision {
+    let mut decision = decision.clone();
+    if let Some((reason, why)) = finding.and_then(|it| it.replacing(decision.reason, &observed.me)) {
+        (decision.reason, decision.why) = (Some(reason), why);
+    }
+    decision
 }
 
 /// The oldest minor version that can start with the data, now and after whatever etcd does with it next.

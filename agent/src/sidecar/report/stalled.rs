@@ -1,0 +1,42 @@
+//! Reports a hung disk without the loop, which that disk may have blocked.
+
+use muster_api::crd::status::Quorum;
+use muster_api::protocol::status_report::StatusReport;
+use muster_membership::Me;
+use muster_membership::sickness::Finding;
+use tokio::sync::watch;
+
+use crate::kubernetes::Publisher;
+use crate::sidecar::sickness::Outcome;
+
+/// Amends the last reports whenever the disk is found to hang. The loop replaces them when it runs again.
+pub(super) async fn report(
+    me: Me,
+    mut sickness: watch::Receiver<Outcome>,
+    publisher: Publisher,
+    report: watch::Sender<Option<StatusReport>>,
+) {
+    while sickness.changed().await.is_ok() {
+        let finding = sickness
+            .borrow()
+            .finding
+            .clone()
+            .filter(|it| *it == Finding::DiskStalled);
+        let Some((reason, why)) = finding.and_then(|it| it.replacing(None, &me)) else {
+            continue;
+        };
+        let state = || (reason.name().to_owned(), why.clone(), Quorum::Lost);
+        publisher.leader.send_replace(None);
+        publisher.seat.send_modify(|seat| {
+            if let Some(seat) = seat {
+                (seat.reason, seat.why, seat.quorum) = state();
+            }
+        });
+        report.send_modify(|report| {
+            if let Some(report) = report {
+                (report.reason, report.why, report.quorum) = state();
+                report.leader = None;
+            }
+        });
+    }
+}
