@@ -5208,6 +5208,17 @@ spec:
                         type: object
                     type: object
                 type: object
+              sickMemberPolicy:
+                description: |-
+                  What an agent does when its member cannot serve while a quorum of the others does.
+                  With Restart, it restarts etcd once, so that the clients reconnect to other members.
+                  With Report, only the status shows it. No member is removed. Changing this replaces
+                  no pods. See docs/guides/sick-members.md. Default: Restart.
+                enum:
+                - Restart
+                - Report
+                nullable: true
+                type: string
               size:
                 description: |-
                   Desired number of members, from 0 to 9. Prefer an odd number: an even number of

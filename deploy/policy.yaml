@@ -84,18 +84,20 @@ spec:
       (!has(object.spec.service) || object.spec.service == oldObject.spec.service) &&
       has(object.spec.serviceAccount) == has(oldObject.spec.serviceAccount) &&
       (!has(object.spec.serviceAccount) || object.spec.serviceAccount == oldObject.spec.serviceAccount) &&
-      has(object.spec.slowDiskPolicy) == has(oldObject.spec.slowDiskPolicy) &&
-      (!has(object.spec.slowDiskPolicy) || object.spec.slowDiskPolicy ==
+      has(object.spec.sickMemberPolicy) == has(oldObject.spec.sickMemberPolicy) &&
+      (!has(object.spec.sickMemberPolicy) || object.spec.sickMemberPolicy ==
+      oldObject.spec.sickMemberPolicy) && has(object.spec.slowDiskPolicy) ==
+      has(oldObject.spec.slowDiskPolicy) && (!has(object.spec.slowDiskPolicy) || object.spec.slowDiskPolicy ==
       oldObject.spec.slowDiskPolicy) && has(object.spec.statefulSetScalePolicy) ==
-      has(oldObject.spec.statefulSetScalePolicy) && (!has(object.spec.statefulSetScalePolicy) ||
-      object.spec.statefulSetScalePolicy == oldObject.spec.statefulSetScalePolicy) &&
-      has(object.spec.storage) == has(oldObject.spec.storage) && (!has(object.spec.storage) ||
-      object.spec.storage == oldObject.spec.storage) && has(object.spec.tls) ==
-      has(oldObject.spec.tls) && (!has(object.spec.tls) || object.spec.tls == oldObject.spec.tls) &&
-      has(object.spec.users) == has(oldObject.spec.users) && (!has(object.spec.users) ||
-      object.spec.users == oldObject.spec.users) && has(object.spec.version) ==
-      has(oldObject.spec.version) && (!has(object.spec.version) || object.spec.version ==
-      oldObject.spec.version)
+      has(oldObject.spec.statefulSetScalePolicy) &&
+      (!has(object.spec.statefulSetScalePolicy) || object.spec.statefulSetScalePolicy ==
+      oldObject.spec.statefulSetScalePolicy) && has(object.spec.storage) == has(oldObject.spec.storage) &&
+      (!has(object.spec.storage) || object.spec.storage == oldObject.spec.storage) &&
+      has(object.spec.tls) == has(oldObject.spec.tls) && (!has(object.spec.tls) || object.spec.tls ==
+      oldObject.spec.tls) && has(object.spec.users) == has(oldObject.spec.users) &&
+      (!has(object.spec.users) || object.spec.users == oldObject.spec.users) &&
+      has(object.spec.version) == has(oldObject.spec.version) && (!has(object.spec.version) ||
+      object.spec.version == oldObject.spec.version)
     message: the operator may change only the size in an EtcdCluster's spec
   - expression: "(has(object.metadata.annotations) && 'etcd.etcd.io/rollback' in object.metadata.annotations ? [object.metadata.annotations['etcd.etcd.io/rollback']] : []) == (has(oldObject.metadata.annotations) && 'etcd.etcd.io/rollback' in oldObject.metadata.annotations ? [oldObject.metadata.annotations['etcd.etcd.io/rollback']] : [])"
     message: >-
