@@ -82,7 +82,7 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
         annotations.extend(early.map(|text| (EARLY_COMPACTION.to_owned(), text.to_owned())));
         let change = cluster.spec.leader_change.text();
         annotations.extend(change.map(|text| (LEADER_CHANGE.to_owned(), text.to_owned())));
-        let sick = cluster.spec.sick_member_policy.text();
+        let sick = cluster.spec.sick_member_policy.unwrap_or_default().text();
         annotations.extend(sick.map(|text| (SICK_MEMBER_POLICY.to_owned(), text.to_owned())));
         let policy = cluster.spec.slow_disk_policy.text();
         annotations.extend(policy.map(|text| (SLOW_DISK_POLICY.to_owned(), text.to_owned())));

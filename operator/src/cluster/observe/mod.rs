@@ -9,8 +9,9 @@ use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::ListParams;
 use kube::{Api, Client, Resource, ResourceExt};
+use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
-use muster_api::crd::status::EtcdClusterStatus;
+use muster_api::crd::status::{EtcdClusterStatus, SeatStatus};
 use muster_api::protocol::names::{Names, selector_text};
 
 pub(crate) use self::pvcs::PvcView;
@@ -220,6 +221,18 @@ impl PodView {
     /// Whether the pod has a node, so that its member may be running.
     pub(crate) fn may_run(&self) -> bool {
         self.ready || self.node.is_some()
+    }
+
+    /// The seat's entry, unless an earlier pod wrote it.
+    pub(crate) fn entry<'a>(&self, status: &'a EtcdClusterStatus) -> Option<&'a SeatStatus> {
+        let is_own = |it: &&SeatStatus| it.name == self.name && it.pod_uid.as_ref().is_none_or(|uid| *uid == self.uid);
+        status.seats.iter().find(is_own)
+    }
+
+    /// Whether the pod's agent last reported a hung disk. Such a pod stays ready until etcd has to write.
+    pub(crate) fn disk_hangs(&self, status: &EtcdClusterStatus) -> bool {
+        self.entry(status)
+            .is_some_and(|seat| seat.reason == Reason::DiskStalled.name())
     }
 
     /// Returns `None` if the pod does not belong to a seat.

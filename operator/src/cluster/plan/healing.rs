@@ -309,7 +309,8 @@ impl Scene<'_> {
     }
 
     fn is_ready(&self, seat: u32) -> bool {
-        self.pod(seat).is_some_and(|pod| pod.ready && !pod.terminating)
+        self.pod(seat)
+            .is_some_and(|pod| pod.ready && !pod.terminating && !pod.disk_hangs(self.published))
     }
 
     fn member(&self, seat: u32) -> Option<&MemberStatus> {

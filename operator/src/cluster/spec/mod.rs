@@ -16,8 +16,8 @@ use muster_api::crd::leader_change::LeaderChange;
 use muster_api::crd::logs::{LogFormat, LogLevel};
 use muster_api::crd::migration::Migration;
 use muster_api::crd::network::Network;
-use muster_api::crd::sizes::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
 use muster_api::crd::sick_member::SickMemberPolicy;
+use muster_api::crd::sizes::{DEFAULT_VOLUME_SIZE, MAX_SIZE};
 use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::crd::template::{AddedMetadata, PodSettings, ServiceTemplate, Spread};
@@ -99,7 +99,7 @@ pub(crate) struct ValidSpec {
     pub(crate) defragmentation: Defragmentation,
     pub(crate) early_compaction: EarlyCompaction,
     pub(crate) slow_disk_policy: SlowDiskPolicy,
-    pub(crate) sick_member_policy: SickMemberPolicy,
+    pub(crate) sick_member_policy: Option<SickMemberPolicy>,
     pub(crate) leader_change: LeaderChange,
     pub(crate) healing: HealingSettings,
     /// The retention of PVCs when the EtcdCluster is deleted.
@@ -219,7 +219,7 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         defragmentation: defragmentation(spec)?,
         early_compaction: spec.early_compaction,
         leader_change: spec.leader_change.unwrap_or_default(),
-        sick_member_policy: spec.sick_member_policy.unwrap_or_default(),
+        sick_member_policy: spec.sick_member_policy,
         slow_disk_policy: spec.slow_disk_policy.unwrap_or_default(),
         healing: spec.healing.clone().unwrap_or_default().settings()?,
         when_deleted: spec.storage.when_deleted(),

@@ -66,8 +66,9 @@ pub(crate) fn stuck(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     let end = pod.metadata.deletion_timestamp.as_ref()?.0;
     (now.duration_since(end) >= ENDING).then(|| {
         let clause = format!(
-            "the pod should have terminated at {end}, but its node has not confirmed this: if the node is permanently \
-             gone and the member is not being replaced already, delete its Node object"
+            "the pod should have terminated at {end}, but its node has not confirmed this: if the node is Ready, check \
+             whether the volume hangs; if the node is permanently gone and the member is not being replaced \
+             already, delete its Node object"
         );
         Obstacle::new(Reason::StuckTerminating, clause)
     })

@@ -116,6 +116,10 @@ impl Scene<'_> {
                 format!("the pod has been down since {since}, and its volume is missing on node {node}"),
                 waited_twice,
             ),
+            Some(node) if absence.sign == Sign::Unconfirmed && self.pod(seat)?.disk_hangs(self.published) => (
+                format!("the pod should have terminated at {since}, but its disk on node {node} hangs"),
+                (later(since, after), absence.deadline),
+            ),
             Some(node) => (
                 format!("its node {node} has not responded since {since}"),
                 (later(since, after), absence.deadline),

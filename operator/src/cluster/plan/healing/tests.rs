@@ -418,3 +418,14 @@ fn the_mode_manual_gives_the_command_after_the_same_time_unless_it_is_unsafe() {
         assert!(!case.waits(AFTER, Reason::HealingHeld).contains("kubectl"));
     }
 }
+
+#[test]
+fn the_node_is_not_blamed_for_a_pod_that_a_hung_disk_keeps_from_terminating() {
+    let mut case = lost();
+    case.show(1, Sign::Unconfirmed, 30, Some(30));
+    case.status.seats[1].reason = Reason::DiskStalled.name().into();
+    assert!(
+        case.waits(90, Reason::HealingScheduled)
+            .contains("its disk on node n1 hangs")
+    );
+}

@@ -3,6 +3,7 @@
 use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::healing::HealingMode;
 use muster_api::crd::leader_change::LeaderChange;
+use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::crd::status::SeatStatus;
 use muster_api::values::revision::RevisionScale;
@@ -77,6 +78,10 @@ impl HealthInput<'_> {
                 spec.leader_change == LeaderChange::Assisted && before(3),
             ),
             ("spec.logFormat", spec.pods.json_logs && before(3)),
+            (
+                "spec.sickMemberPolicy",
+                spec.sick_member_policy == Some(SickMemberPolicy::Restart) && before(4),
+            ),
         ];
         fields
             .into_iter()

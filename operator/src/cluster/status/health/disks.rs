@@ -1,10 +1,37 @@
-//! The warning about slow disks.
+//! The messages about slow, hung and failing disks.
 
+use muster_api::Reason;
 use muster_api::crd::slow_disk::describe;
 
 use super::HealthInput;
 
 impl HealthInput<'_> {
+    /// The message about a pod whose disk hangs or fails. It outlasts the agent, which such a disk may keep from running.
+    pub(super) fn disk_fault(&self, pod: &str) -> Option<String> {
+        let pod = self.pods.iter().find(|it| it.name == pod)?;
+        let seat = pod.entry(self.status)?;
+        (pod.disk_hangs(self.status) || seat.reason == Reason::VolumeUnreadable.name()).then(|| {
+            let volume = match self.cluster.spec.pvc {
+                Some(_) => format!("PVC {}", self.names().claim(pod.seat)),
+                None => "the ephemeral volume".to_owned(),
+            };
+            let node = pod
+                .node
+                .as_ref()
+                .map(|node| format!(" on node {node}"))
+                .unwrap_or_default();
+            format!(
+                "{} ({}, {}): {volume}{node}: {}.",
+                seat.name, seat.phase, seat.reason, seat.why
+            )
+        })
+    }
+
+    /// The messages about all such pods. An unwanted one counts too, because it may be unable to terminate.
+    pub(super) fn disk_faults(&self) -> impl Iterator<Item = String> {
+        self.pods.iter().filter_map(|pod| self.disk_fault(&pod.name))
+    }
+
     /// The message that names each pod with a slow disk, its node and its fsync latency.
     pub(super) fn slow_disks(&self) -> Option<String> {
         let slow = self.current_seats().filter_map(|seat| {

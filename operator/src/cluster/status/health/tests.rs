@@ -3,6 +3,7 @@
 mod authentication;
 mod causes;
 mod database;
+mod disks;
 mod image;
 mod nodes;
 mod obstacles;

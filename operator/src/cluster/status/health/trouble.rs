@@ -8,6 +8,10 @@ use crate::cluster::plan::rollout::RolloutHold;
 use crate::cluster::plan::size::SizeStep;
 use crate::k8s::diagnose::Obstacle;
 
+/// The message of a seat that has no leader beside a quorum.
+const CUT_OFF: &str =
+    "this member has no leader, but other members report a quorum; check the network between the pods";
+
 /// A problem that makes a cluster `Degraded`.
 pub(super) struct Trouble {
     pub(super) reason: Reason,
@@ -48,10 +52,8 @@ impl HealthInput<'_> {
         }
         let refused = self.status.seats.iter().find(|seat| seat.phase == SeatPhase::Refused);
         if let Some(seat) = refused {
-            return trouble(
-                Reason::SeatRefused,
-                self.refused_copy().unwrap_or_else(|| sentence(seat)),
-            );
+            let message = self.refused_copy().or_else(|| self.disk_fault(&seat.name));
+            return trouble(Reason::SeatRefused, message.unwrap_or_else(|| sentence(seat)));
         }
         if let Some(message) = self.lost_certificates() {
             return trouble(Reason::CertificatesLost, message);
@@ -66,11 +68,10 @@ impl HealthInput<'_> {
         if let Some(alarm) = self.alarm() {
             return Some(alarm);
         }
-        if let Some((_, obstacle)) = self.obstructed().next() {
-            return trouble(obstacle.reason, self.hindrances().join(" "));
-        }
-        if self.refusal.is_some() {
-            return trouble(Reason::EvictionRefused, self.hindrances().join(" "));
+        let obstacle = self.obstructed().next().map(|(_, obstacle)| obstacle.reason);
+        let disk = self.disk_faults().next().map(|_| Reason::MembersNotReady);
+        if let Some(reason) = obstacle.or(disk).or(self.refusal.map(|_| Reason::EvictionRefused)) {
+            return trouble(reason, self.hindrances().join(" "));
         }
         if let Some(held) = self.held() {
             return Some(held);
@@ -230,13 +231,14 @@ impl HealthInput<'_> {
             .find(|seat| unready.contains(&seat.name))
     }
 
-    /// The wanted seats that are unready and have an obstacle.
+    /// The wanted seats that are unready and have an obstacle. On a faulty disk, an obstacle is only a symptom.
     fn obstructed(&self) -> impl Iterator<Item = (u32, &Obstacle)> {
         let unready = self.unready().into_iter();
+        let unready = unready.filter(|seat| self.disk_fault(&self.names().pod(*seat)).is_none());
         unready.filter_map(|seat| Some((seat, self.obstacles.get(&seat)?)))
     }
 
-    /// The messages about pods that Kubernetes cannot run or refuses to evict, and about acts that wait for the data's sake.
+    /// The messages about faulty disks, pods that Kubernetes cannot run or evict, and acts that wait for the data's sake.
     pub(super) fn hindrances(&self) -> Vec<String> {
         let obstacles = self.obstructed().filter_map(|(seat, _)| self.seat_sentence(seat));
         let refusal = self
@@ -244,7 +246,7 @@ impl HealthInput<'_> {
             .map(|refusal| format!("{}.", refusal.trim_end_matches('.')));
         let held = self.hold.map(|hold| self.held_rollout(hold));
         let held = held.into_iter().chain(self.size_hold.map(str::to_owned));
-        obstacles.chain(refusal).chain(held).collect()
+        self.disk_faults().chain(obstacles).chain(refusal).chain(held).collect()
     }
 
     /// The messages of the unready seats.
@@ -264,8 +266,10 @@ impl HealthInput<'_> {
 
     /// The message about a lost quorum: the seats that report it, the state of the others, and the command to run next.
     pub(super) fn lost_quorum(&self) -> String {
-        let (lost, others): (Vec<&SeatStatus>, Vec<&SeatStatus>) =
-            self.current_seats().partition(|seat| seat.quorum == Quorum::Lost);
+        let seats = self
+            .current_seats()
+            .filter(|seat| self.disk_fault(&seat.name).is_none());
+        let (lost, others): (Vec<&SeatStatus>, Vec<&SeatStatus>) = seats.partition(|seat| seat.quorum == Quorum::Lost);
         let names: Vec<&str> = lost.iter().map(|seat| seat.name.as_str()).collect();
         let voters = lost.iter().map(|seat| seat.voters).max().unwrap_or(0);
         // Prefer a remaining voter, whose message has the command that fits its state.
@@ -280,6 +284,9 @@ impl HealthInput<'_> {
         }
         if self.plan.step == SizeStep::Rescue {
             return format!("{}{said}", self.plan.why);
+        }
+        if lost.is_empty() {
+            return format!("No member reports a quorum.{said}");
         }
         let kubectl = self.kubectl();
         if let Some(empty) = self.empty_voters(voters) {
@@ -316,9 +323,12 @@ impl HealthInput<'_> {
         (!empty.is_empty() && 2 * empty.len() >= usize::try_from(voters).ok()?).then(|| empty.join(", "))
     }
 
-    /// The message about a seat: its obstacle if its pod cannot run, otherwise its agent's message.
+    /// The message about a seat: its disk's fault, or its obstacle if its pod cannot run, or else its agent's message.
     pub(super) fn seat_sentence(&self, seat: u32) -> Option<String> {
         let pod = self.names().pod(seat);
+        if let Some(fault) = self.disk_fault(&pod) {
+            return Some(fault);
+        }
         if let Some(obstacle) = self.obstacles.get(&seat).filter(|_| self.unready().contains(&seat)) {
             let cure = obstacle.lacks_volume().then(|| {
                 let command = self.muster(&format!("replace {} {seat}", self.names()));
@@ -335,7 +345,16 @@ impl HealthInput<'_> {
 
     /// The seat's own message or, if its entry is stale, the message that says so.
     fn news(&self, seat: &SeatStatus) -> String {
-        self.silence(seat).unwrap_or_else(|| sentence(seat))
+        self.silence(seat).unwrap_or_else(|| {
+            // The agent's message suggests a recovery, because it does not know of the quorum.
+            match seat.reason == Reason::NoQuorum.name() && self.quorum() == Quorum::Ok {
+                true => sentence(&SeatStatus {
+                    why: CUT_OFF.into(),
+                    ..seat.clone()
+                }),
+                false => sentence(seat),
+            }
+        })
     }
 }
 

@@ -240,3 +240,13 @@ fn an_order_stands_while_its_pvc_is_being_deleted_even_without_an_answer() {
     case.recreate(Some("n1"), false);
     case.waits(NOW, Reason::HealingStarted);
 }
+
+#[test]
+fn an_order_for_a_ready_pod_stands_until_its_hung_disk_returns() {
+    let mut case = lost().ordered(false).answered(State::Waiting);
+    case.recreate(Some("n1"), true);
+    case.status.seats[1].reason = Reason::DiskStalled.name().into();
+    case.waits(NOW, Reason::HealingStarted);
+    case.status.seats[1].reason = Reason::Serving.name().into();
+    assert!(case.withdrawal().contains("the pod is ready"));
+}

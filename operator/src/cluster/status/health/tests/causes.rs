@@ -61,3 +61,16 @@ fn a_volume_that_is_missing_on_its_node_has_the_command_at_once() {
     let message = &health.finding(READY).unwrap().message;
     assert!(message.ends_with("`kubectl muster replace db 1`."), "{message}");
 }
+
+#[test]
+fn a_recovery_is_suggested_only_while_no_member_has_a_quorum() {
+    let mut case = at_rest(3);
+    case.pods[1].ready = false;
+    let entry = &mut case.status.seats[1];
+    (entry.quorum, entry.reason) = (Quorum::Lost, Reason::NoQuorum.name().into());
+    entry.why = "kubectl muster recover db".into();
+    let suggests = |case: &Case| case.assess().findings.iter().any(|it| it.message.contains("recover"));
+    assert!(!suggests(&case));
+    case.pods.iter_mut().for_each(|pod| pod.ready = false);
+    assert!(suggests(&case));
+}

@@ -90,3 +90,15 @@ fn a_quorum_in_one_zone_is_a_warning_unless_the_spec_accepts_it() {
     case.cluster.spec.pods.spread = Some(muster_api::crd::template::Spread::Nodes);
     assert_eq!(case.assess().holds(SHARED_ZONE), None);
 }
+
+#[test]
+fn older_agents_ignore_only_a_request_to_restart_sick_members() {
+    use muster_api::crd::sick_member::SickMemberPolicy::{Report, Restart};
+    let mut case = at_rest(3);
+    case.status.seats[1].agent_version = Some("0.3.0".into());
+    for policy in [None, Some(Report), Some(Restart)] {
+        case.cluster.spec.sick_member_policy = policy;
+        let message = case.assess().finding(AGENTS_OUTDATED).unwrap().message.clone();
+        assert_eq!(message.contains("spec.sickMemberPolicy"), policy == Some(Restart));
+    }
+}
