@@ -8,7 +8,7 @@
 # demo     images, and a minimal test cluster
 # checks   images, and the linters
 # unit     checks, and a Lua client: all that the tests without root need
-# tests    that, and the complete test cluster
+# tests    that, the complete test cluster, and the disks of the fault tests
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -33,6 +33,7 @@ release)
 	;;
 *) die "usage: prerequisites.sh [images|release|demo|checks|unit|tests]" ;;
 esac
+[[ $JOB != tests ]] || PACKAGES+=(mkfs.ext4:e2fsprogs xfs_io:xfsprogs fsfreeze:util-linux)
 
 have() { command -v "$1" >/dev/null; }
 

@@ -11,6 +11,7 @@ use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
 use muster_api::protocol::transport::PeerListener;
 
+use crate::cases::fault::FAULTS;
 use crate::cases::matrix::{Case, QUICK, cases, find};
 use crate::cases::play::{Outcome, play};
 use crate::cases::table::table;
@@ -18,6 +19,7 @@ use crate::cluster::Cluster;
 use crate::cluster::templates::Templates;
 use crate::fake_kubernetes::pod::{Programs, bring_programs};
 use crate::stage::apart::{self, Part};
+use crate::stage::disk;
 use crate::stage::tls::Tls;
 
 /// The number of networks, which cases use in turn.
@@ -26,7 +28,7 @@ const SLOTS: u8 = 199;
 /// The plan of a run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Plan {
-    /// The cases' names, or beginnings of names; all cases if none is given.
+    /// The cases' names, beginnings of names, or names of faults; all cases if none is given.
     names: Vec<String>,
     /// Play only the cases that are quick enough for every change.
     #[arg(long)]
@@ -49,6 +51,9 @@ pub(crate) struct Plan {
 /// Plays what is planned, inside a world apart.
 pub(crate) fn run(plan: Plan) -> Result<ExitCode> {
     let chosen = choose(&plan)?;
+    if chosen.iter().any(|case| case.fault.needs_disks()) {
+        disk::check_tools()?;
+    }
     let names = match plan.etcd.as_str() {
         "all" => vec!["pinned", "newest-3.5", "newest-3.6", "newest-3.7", "mixed", "mixed-3.7"],
         one => vec![one],
@@ -115,19 +120,22 @@ fn choose(plan: &Plan) -> Result<Vec<Case>> {
         return Ok(QUICK.iter().filter_map(|name| find(name)).filter(possible).collect());
     }
     for name in &plan.names {
-        let known = cases().any(|case| case.name().starts_with(name.as_str()));
+        let known = cases().any(|case| fits(&case.name(), name));
         ensure!(known, "there is no case {name}; `muster-faults list` prints them");
     }
     let chosen = |case: &Case| plan.names.is_empty() || plan.names.iter().any(|name| fits(&case.name(), name));
     Ok(cases().filter(possible).filter(chosen).collect())
 }
 
-/// True if `name` is the case's, or its step's, or its step's and fault's beginning.
+/// True if `name` is the case's, its fault's, its step's, or its step's and fault's beginning.
 fn fits(case: &str, name: &str) -> bool {
-    case == name
-        || case
-            .strip_prefix(name)
-            .is_some_and(|rest| rest.starts_with(['.', '-']) || name.ends_with('.'))
+    // One fault's name may begin with another's.
+    let fault = name.rsplit('.').next();
+    if FAULTS.iter().any(|known| Some(known.name()) == fault) {
+        return case == name || case.rsplit('.').next() == Some(name);
+    }
+    case.strip_prefix(name)
+        .is_some_and(|rest| rest.starts_with(['.', '-']) || name.ends_with('.'))
 }
 
 async fn play_all(kit: &Rc<Kit>, chosen: &[Case], jobs: u8) -> Result<Vec<Outcome>> {

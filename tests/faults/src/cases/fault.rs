@@ -7,6 +7,8 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 
 use super::step::Step;
+use super::storage;
+use super::story::Story;
 use crate::cluster::volumes::Volumes;
 use crate::cluster::{Cluster, etcd};
 use crate::stage::gate::{Moment, Party, Verdict};
@@ -22,7 +24,7 @@ pub(crate) enum Fault {
     KillEtcd,
     /// All processes of the subject's pod are killed.
     KillBoth,
-    /// The leader's etcd stands still for a while.
+    /// The leader's etcd stands still for a while; in a steady cluster, the subject's.
     PauseEtcd,
     /// The request, or the reply after it was carried out, is lost.
     Lose,
@@ -44,10 +46,26 @@ pub(crate) enum Fault {
     Slow,
     /// The subject's `etcdutl` exits with an error.
     FailEtcdutl,
+    /// The subject's pod is lost, and with it all unsynced data on its volume.
+    PowerLoss,
+    /// All seats lose power at once.
+    PowerLossAll,
+    /// Every write to the subject's volume blocks for a while.
+    HangDisk,
+    /// The subject's pod is replaced, and the data pages of its database are zeroed.
+    ZeroPages,
+    /// The subject is cut off from the leader only.
+    CutLink,
+    /// The subject is cut off from all other seats and from the API server.
+    CutAll,
+    /// The etcd of every other seat stands still, so the quorum is lost.
+    PauseOthers,
+    /// Nothing happens, so the agents must leave the cluster and the API server alone.
+    Nothing,
 }
 
 /// All faults, in the table's order.
-pub(crate) const FAULTS: [Fault; 14] = [
+pub(crate) const FAULTS: [Fault; 22] = [
     Fault::KillAgent,
     Fault::KillEtcd,
     Fault::KillBoth,
@@ -62,12 +80,22 @@ pub(crate) const FAULTS: [Fault; 14] = [
     Fault::CutPeers,
     Fault::Slow,
     Fault::FailEtcdutl,
+    Fault::PowerLoss,
+    Fault::PowerLossAll,
+    Fault::HangDisk,
+    Fault::ZeroPages,
+    Fault::CutLink,
+    Fault::CutAll,
+    Fault::PauseOthers,
+    Fault::Nothing,
 ];
 
 /// The length of a pause: longer than an election, and than the agent waits for a change of membership.
 const PAUSE: Duration = secs(7);
 /// The length of a cut: longer than any reading is believed.
 const CUT: Duration = secs(8);
+/// The time for which a disk hangs: longer than the agent takes to report it, and etcd to close its connections.
+const HANG: Duration = secs(18);
 /// The time for which names are stale.
 const STALE: Duration = secs(12);
 /// The delay of everything while it is slow.
@@ -76,7 +104,9 @@ const DELAY: Duration = Duration::from_millis(700);
 /// The end of a fault: what has to be put right again.
 pub(crate) enum Aftermath {
     Nothing,
-    Continue(Process),
+    Continue(Vec<Process>),
+    Thaw(u32),
+    JoinAll(u32),
     JoinApi,
     JoinPeers(u32),
     TrueNames,
@@ -100,6 +130,14 @@ impl Fault {
             Self::CutPeers => "cut-peers",
             Self::Slow => "slow",
             Self::FailEtcdutl => "fail-etcdutl",
+            Self::PowerLoss => "power-loss",
+            Self::PowerLossAll => "power-loss-all",
+            Self::HangDisk => "hang-disk",
+            Self::ZeroPages => "zero-pages",
+            Self::CutLink => "cut-link",
+            Self::CutAll => "cut-all",
+            Self::PauseOthers => "pause-others",
+            Self::Nothing => "nothing",
         }
     }
 
@@ -109,7 +147,7 @@ impl Fault {
             Self::KillAgent => "the seat's agent is killed",
             Self::KillEtcd => "the seat's etcd is killed, or its container while no etcd runs",
             Self::KillBoth => "all processes of the seat's pod are killed",
-            Self::PauseEtcd => "the leader's etcd stands still for 7 s",
+            Self::PauseEtcd => "the leader's etcd stands still for 7 s; in a steady cluster, the seat's",
             Self::Lose => "the request is lost, or, where it was carried out, the reply",
             Self::CutApi => "no seat reaches the API server for 8 s",
             Self::Wipe => "the pod and its volume are lost; a new pod has an empty one",
@@ -120,106 +158,141 @@ impl Fault {
             Self::CutPeers => "the seat is cut off from the others for 8 s",
             Self::Slow => "everything from and to the seat takes 0.7 s longer, for 8 s",
             Self::FailEtcdutl => "the seat's etcdutl exits with an error",
+            Self::PowerLoss => "the pod is lost, and with it all unsynced data on its volume",
+            Self::PowerLossAll => "all seats lose power at once",
+            Self::HangDisk => "every write to the seat's volume blocks for 18 s",
+            Self::ZeroPages => "the pod is replaced, and the data pages of its database are zeroed",
+            Self::CutLink => "the seat is cut off from the leader only",
+            Self::CutAll => "the seat is cut off from the others and from the API server",
+            Self::PauseOthers => "the etcd of every other seat stands still, so the quorum is lost",
+            Self::Nothing => "all is well",
         }
     }
 
     /// True if the seat's member is replaced by a new one.
     pub(crate) fn replaces(self) -> bool {
-        matches!(self, Self::Wipe | Self::StaleVolume)
+        matches!(self, Self::Wipe | Self::StaleVolume | Self::ZeroPages)
+    }
+
+    /// True if the volumes must be real file systems.
+    pub(crate) fn needs_disks(self) -> bool {
+        matches!(self, Self::PowerLoss | Self::PowerLossAll | Self::HangDisk)
+    }
+
+    /// True if it leaves a steady subject running but unable to serve, with evidence that the others do.
+    pub(crate) fn sickens(self) -> bool {
+        matches!(self, Self::CutPeers | Self::CutLink | Self::PauseEtcd | Self::HangDisk)
+    }
+
+    /// True if it strikes only a steady cluster.
+    pub(crate) fn is_steady_only(self) -> bool {
+        matches!(
+            self,
+            Self::ZeroPages | Self::CutLink | Self::CutAll | Self::PauseOthers | Self::Nothing
+        )
     }
 
     /// Strikes, while the step is held, and says what becomes of what is held.
     pub(crate) async fn strike(self, cluster: &Rc<Cluster>, step: &Step) -> Result<(Verdict, Aftermath)> {
-        let subject = step.story.subject();
         cluster.gate.note(&format!("{} strikes at {}", self.name(), step.name));
+        let aftermath = self.inflict(cluster, step.story).await?;
+        Ok((self.verdict(step), aftermath))
+    }
+
+    fn verdict(self, step: &Step) -> Verdict {
         // A request of somebody who is gone was never sent; what was carried out stays so.
         let unsent = match step.seam.moment() {
             Some(Moment::Done) => Verdict::Pass,
             _ => Verdict::Lose,
         };
-        let pass = |aftermath| (Verdict::Pass, aftermath);
-        let gone = |aftermath| (unsent, aftermath);
-        Ok(match self {
-            Self::KillAgent => {
-                let worker = cluster.pod(subject)?.worker();
-                worker.context("no agent runs")?.kill().await?;
-                (
-                    if step.seam.is_etcds() { Verdict::Pass } else { unsent },
-                    Aftermath::Nothing,
-                )
-            }
+        match self {
+            Self::Lose | Self::FailEtcdutl => Verdict::Lose,
+            Self::KillAgent if !step.seam.is_etcds() => unsent,
+            Self::KillBoth | Self::Wipe | Self::StaleVolume | Self::StaleDns => unsent,
+            Self::PowerLoss | Self::PowerLossAll | Self::ZeroPages => unsent,
+            _ => Verdict::Pass,
+        }
+    }
+
+    async fn inflict(self, cluster: &Rc<Cluster>, story: Story) -> Result<Aftermath> {
+        let subject = story.subject();
+        match self {
+            Self::KillAgent => cluster.pod(subject)?.worker().context("no agent runs")?.kill().await?,
             Self::KillEtcd => {
                 let pod = cluster.pod(subject)?;
                 match pod.etcd_process() {
                     Some(process) => process.kill().await?,
                     None => pod.etcd.kill_now().await?,
                 }
-                pass(Aftermath::Nothing)
             }
             Self::KillBoth => {
                 let pod = cluster.pod(subject)?;
                 let (etcd, agent) = futures::join!(pod.etcd.kill_now(), pod.agent.kill_now());
                 etcd.and(agent)?;
-                gone(Aftermath::Nothing)
             }
-            Self::PauseEtcd => pass(Aftermath::Continue(pause_leader(cluster, subject).await?)),
-            Self::Lose | Self::FailEtcdutl => (Verdict::Lose, Aftermath::Nothing),
-            Self::CutApi => {
-                set_api_cut(cluster, true);
-                pass(Aftermath::JoinApi)
-            }
-            Self::Wipe => {
-                replace_pod(cluster, subject, |volumes| drop(volumes.lose(subject))).await?;
-                gone(Aftermath::Nothing)
-            }
-            Self::StaleVolume => {
-                give_old_volume(cluster, subject).await?;
-                gone(Aftermath::Nothing)
-            }
+            Self::PauseEtcd if matches!(story, Story::Steady(..)) => return pause(cluster, [subject]),
+            Self::PauseEtcd => return pause_leader(cluster, subject).await,
+            Self::PauseOthers => return pause(cluster, (0..story.members_before()).filter(|seat| *seat != subject)),
+            Self::Lose | Self::FailEtcdutl | Self::Nothing => {}
+            Self::CutApi => set_api_cut(cluster, true),
+            Self::Wipe => replace_pod(cluster, subject, |volumes| drop(volumes.lose(subject))).await?,
+            Self::StaleVolume => give_old_volume(cluster, subject).await?,
             Self::StaleDns => {
                 cluster.names.set_stale(true);
                 replace_pod(cluster, subject, |_| ()).await?;
-                gone(Aftermath::TrueNames)
             }
-            Self::NoDns => {
-                cluster.names.set_unknown();
-                pass(Aftermath::TrueNames)
+            Self::NoDns => cluster.names.set_unknown(),
+            Self::LeaderChange => change_leader(cluster).await?,
+            Self::CutPeers => set_peers_cut(cluster, subject, true),
+            Self::CutLink => {
+                let leader = Party::Seat(story.leader_before());
+                cluster.gate.set_cut(Party::Seat(subject), leader, true);
             }
-            Self::LeaderChange => {
-                change_leader(cluster).await?;
-                pass(Aftermath::Nothing)
-            }
-            Self::CutPeers => {
-                set_peers_cut(cluster, subject, true);
-                pass(Aftermath::JoinPeers(subject))
-            }
-            Self::Slow => {
-                cluster.gate.set_slow(Some((Party::Seat(subject), DELAY)));
-                pass(Aftermath::NotSlow)
-            }
+            Self::CutAll => set_all_cut(cluster, subject, true),
+            Self::Slow => cluster.gate.set_slow(Some((Party::Seat(subject), DELAY))),
+            Self::PowerLoss => storage::lose_power(cluster, subject).await?,
+            Self::PowerLossAll => storage::lose_all_power(cluster).await?,
+            Self::HangDisk => cluster.volumes.borrow_mut().disk(subject)?.set_frozen(true)?,
+            Self::ZeroPages => storage::zero_pages(cluster, subject).await?,
+        }
+        Ok(match self {
+            Self::CutApi => Aftermath::JoinApi,
+            Self::StaleDns | Self::NoDns => Aftermath::TrueNames,
+            Self::CutPeers | Self::CutLink => Aftermath::JoinPeers(subject),
+            Self::CutAll => Aftermath::JoinAll(subject),
+            Self::Slow => Aftermath::NotSlow,
+            Self::HangDisk => Aftermath::Thaw(subject),
+            _ => Aftermath::Nothing,
         })
     }
 }
 
 impl Aftermath {
-    /// Waits as long as the fault lasts, and ends it.
-    pub(crate) async fn end(self, cluster: &Cluster) {
-        let lasts = match self {
-            Self::Nothing => return,
+    /// The usual length of the fault.
+    pub(crate) fn lasts(&self) -> Duration {
+        match self {
+            Self::Nothing => Duration::ZERO,
             Self::Continue(_) => PAUSE,
+            Self::Thaw(_) => HANG,
             Self::TrueNames => STALE,
             _ => CUT,
-        };
-        tokio::time::sleep(lasts).await;
+        }
+    }
+
+    /// Ends the fault.
+    pub(crate) fn end(self, cluster: &Cluster) -> Result<()> {
         match self {
-            Self::Nothing => {}
-            Self::Continue(process) => process.signal(Signal::CONT),
+            Self::Nothing => return Ok(()),
+            Self::Continue(processes) => processes.iter().for_each(|process| process.signal(Signal::CONT)),
+            Self::Thaw(subject) => cluster.volumes.borrow_mut().disk(subject)?.set_frozen(false)?,
+            Self::JoinAll(subject) => set_all_cut(cluster, subject, false),
             Self::JoinApi => set_api_cut(cluster, false),
             Self::JoinPeers(subject) => set_peers_cut(cluster, subject, false),
             Self::TrueNames => cluster.names.set_stale(false),
             Self::NotSlow => cluster.gate.set_slow(None),
         }
         cluster.gate.note("the fault is over");
+        Ok(())
     }
 }
 
@@ -236,14 +309,27 @@ fn set_peers_cut(cluster: &Cluster, subject: u32, cut: bool) {
     }
 }
 
+fn set_all_cut(cluster: &Cluster, subject: u32, cut: bool) {
+    set_peers_cut(cluster, subject, cut);
+    cluster.gate.set_cut(Party::Seat(subject), Party::Api, cut);
+}
+
 /// Stops the leader's etcd, or the subject's if nobody leads.
-async fn pause_leader(cluster: &Cluster, subject: u32) -> Result<Process> {
+async fn pause_leader(cluster: &Cluster, subject: u32) -> Result<Aftermath> {
     let leader = until("a leader", secs(5), async || cluster.leader().await).await;
-    let leader = leader.map_or(subject, |(place, _)| place);
-    let process = cluster.etcd_process(leader);
-    let process = process.with_context(|| format!("no etcd runs in {leader}"))?;
-    process.signal(Signal::STOP);
-    Ok(process)
+    pause(cluster, [leader.map_or(subject, |(place, _)| place)])
+}
+
+/// Stops the etcd in each of these places.
+fn pause(cluster: &Cluster, places: impl IntoIterator<Item = u32>) -> Result<Aftermath> {
+    let mut stopped = vec![];
+    for place in places {
+        let process = cluster.etcd_process(place);
+        let process = process.with_context(|| format!("no etcd runs in {place}"))?;
+        process.signal(Signal::STOP);
+        stopped.push(process);
+    }
+    Ok(Aftermath::Continue(stopped))
 }
 
 /// Loses a pod, changes its volume, and lets a new pod come.

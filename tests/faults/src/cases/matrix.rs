@@ -1,5 +1,7 @@
 //! The matrix: which cells are played, and why the others are not.
 
+use muster_api::crd::sick_member::SickMemberPolicy::Report;
+
 use super::fault::{FAULTS, Fault};
 use super::step::{STEPS, Step};
 use super::story::Story;
@@ -75,8 +77,33 @@ const NO_PREPARATION: Reason = Reason {
     why: "no etcdutl starts beside a serving etcd at this step",
 };
 
+const SAME_DATA: Reason = Reason {
+    letter: 'l',
+    why: "the volumes hold nothing that a step with this fault does not cover, in this story or in another",
+};
+
+const SAME_WRITE: Reason = Reason {
+    letter: 'm',
+    why: "the write that would hang next also hangs at a step with this fault, in this story or in another",
+};
+
+const STEADY_ONLY: Reason = Reason {
+    letter: 'n',
+    why: "it tests whether a running member is restarted or archived, which needs no story",
+};
+
+const NOT_SICK: Reason = Reason {
+    letter: 'o',
+    why: "it leaves the agent no sick member to restart, and other steps cover it",
+};
+
+const FOLLOWER_ONLY: Reason = Reason {
+    letter: 'p',
+    why: "it needs a follower, or is the same for the leader",
+};
+
 /// All reasons, by letter.
-pub(crate) const REASONS: [Reason; 11] = [
+pub(crate) const REASONS: [Reason; 16] = [
     NOTHING_SENT,
     NO_ETCD_YET,
     ALONE,
@@ -88,6 +115,11 @@ pub(crate) const REASONS: [Reason; 11] = [
     LAST_COPY,
     STOPPED,
     NO_PREPARATION,
+    SAME_DATA,
+    SAME_WRITE,
+    STEADY_ONLY,
+    NOT_SICK,
+    FOLLOWER_ONLY,
 ];
 
 /// The steps before any etcd runs.
@@ -102,12 +134,52 @@ const BEFORE_ETCD: [&str; 8] = [
     "recover-make",
 ];
 
+/// The steps at which the subject has just written something that it or others rely on.
+#[rustfmt::skip]
+const POWER_LOSS: &[&str] = &[
+    "found-claim", "found-claimed", "found-start", "found-wal", "found-form", "found-formed",
+    "restore-taken", "restore-start", "restore-form",
+    "recover-claimed", "recover-kept", "recover-start", "recover-form",
+    "rollback-staged", "rollback-switched", "rollback-held", "rollback-begun", "rollback-archived",
+    "rollback-start", "rollback-form",
+    "join-added", "join-start", "join-wal", "join-promoted",
+    "replace-removed", "return-archived", "target-tombstone", "resume-serve", "rejoin-archived", "movein-start",
+];
+
+/// The steps at which several seats have just written, so that a quorum would hide one seat's loss.
+#[rustfmt::skip]
+const POWER_LOSS_ALL: &[&str] = &[
+    "recover-claimed", "recover-form",
+    "rollback-held", "rollback-begin", "rollback-begun", "rollback-archived", "rollback-form",
+    "join-added", "join-wal", "join-promoted", "grow-promoted",
+    "replace-removed", "hook-removed", "target-tombstone", "tidy-removed", "switch-on-done", "movein-removed",
+];
+
+/// One step before each kind of write by the agent, the launcher, `etcdutl` or etcd.
+#[rustfmt::skip]
+const HANG_DISK: &[&str] = &[
+    "found-claimed", "found-wal", "restore-claimed", "restore-make", "recover-claimed",
+    "rollback-make", "rollback-switched", "rollback-begun",
+    "join-added", "join-wal", "join-promote",
+    "hook-hand", "hook-removed", "target-remove", "resume-start", "rejoin-ask",
+    "tidy-remove", "promote-ask", "switch-on-ask",
+];
+
 /// The reason for not playing a cell; none if it is played.
 pub(crate) fn reason(step: &Step, fault: Fault) -> Option<Reason> {
     let held = step.seam.moment().is_some();
     match (step.story, fault) {
         (_, Fault::FailEtcdutl) if step.name != "rollback-make" => Some(NO_PREPARATION),
         (_, Fault::Lose) if !held => Some(NOTHING_SENT),
+        (Story::Steady(leader, _), Fault::CutLink | Fault::ZeroPages | Fault::Nothing)
+            if leader == step.story.subject() =>
+        {
+            Some(FOLLOWER_ONLY)
+        }
+        (Story::Steady(..), _) if fault.sickens() => None,
+        (Story::Steady(_, Report), _) => Some(NOT_SICK),
+        (Story::Steady(..), _) => (!fault.needs_disks() && !fault.is_steady_only()).then_some(NOT_SICK),
+        _ if fault.is_steady_only() => Some(STEADY_ONLY),
         (Story::Found | Story::Restore | Story::Recover, Fault::PauseEtcd) if BEFORE_ETCD.contains(&step.name) => {
             Some(NO_ETCD_YET)
         }
@@ -121,6 +193,9 @@ pub(crate) fn reason(step: &Step, fault: Fault) -> Option<Reason> {
         (Story::Rejoin, Fault::StaleVolume) => Some(ALREADY),
         (Story::Large, Fault::KillAgent | Fault::KillEtcd | Fault::KillBoth) => None,
         (Story::Large, _) => Some(MINUTES),
+        (_, Fault::PowerLoss) if !POWER_LOSS.contains(&step.name) => Some(SAME_DATA),
+        (_, Fault::PowerLossAll) if !POWER_LOSS_ALL.contains(&step.name) => Some(SAME_DATA),
+        (_, Fault::HangDisk) if !HANG_DISK.contains(&step.name) => Some(SAME_WRITE),
         _ => None,
     }
 }
@@ -138,9 +213,13 @@ pub(crate) fn find(name: &str) -> Option<Case> {
     cases().find(|case| case.name() == name)
 }
 
-/// The cases that are quick enough for every change: each fault, and each story but four, which take
-/// minutes.
+/// The cases that are quick enough for every change: each fault that is not steady only, and each story but four,
+/// which take minutes.
 pub(crate) const QUICK: &[&str] = &[
+    "steady-follower.hang-disk",
+    "steady-leader.pause-etcd",
+    "join-promoted.power-loss-all",
+    "found-formed.power-loss",
     "found-claimed.kill-agent",
     "found-claimed.wipe",
     "found-wal.kill-both",
@@ -185,6 +264,13 @@ mod tests {
     }
 
     #[test]
+    fn the_steps_of_disk_faults_exist() {
+        for name in [POWER_LOSS, POWER_LOSS_ALL, HANG_DISK].concat() {
+            assert!(STEPS.iter().any(|step| step.name == name), "{name}");
+        }
+    }
+
+    #[test]
     fn the_quick_cases_exist_and_cover_every_fault_and_story() {
         let quick: Vec<_> = QUICK
             .iter()
@@ -192,7 +278,11 @@ mod tests {
             .collect();
         let faults: BTreeSet<_> = quick.iter().map(|case| case.fault).collect();
         let stories: BTreeSet<_> = quick.iter().map(|case| case.step.name.split('-').next()).collect();
-        assert_eq!(faults.len(), FAULTS.len());
-        assert_eq!(stories.len(), 18);
+        assert!(
+            FAULTS
+                .iter()
+                .all(|fault| faults.contains(fault) || fault.is_steady_only())
+        );
+        assert_eq!(stories.len(), 19);
     }
 }

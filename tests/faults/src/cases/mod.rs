@@ -9,6 +9,8 @@ pub(crate) mod recover;
 pub(crate) mod restore;
 pub(crate) mod rollback;
 pub(crate) mod seam;
+pub(crate) mod sick;
 pub(crate) mod step;
+pub(crate) mod storage;
 pub(crate) mod story;
 pub(crate) mod table;

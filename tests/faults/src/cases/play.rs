@@ -10,8 +10,9 @@ use muster_test_support::writer::Writes;
 
 use super::fault::Fault;
 use super::matrix::Case;
+use super::sick::Witness;
 use super::story::Story;
-use super::{heal, large, restore, rollback};
+use super::{heal, large, restore, rollback, storage};
 use crate::cluster::judge::{self, Settled};
 use crate::cluster::sampler::Sampler;
 use crate::cluster::templates::Templates;
@@ -75,6 +76,9 @@ pub(crate) async fn play(kit: &Rc<Kit>, templates: &Templates, slot: u8, case: C
 }
 
 async fn act(cluster: &Rc<Cluster>, templates: &Templates, case: Case, outcome: &mut Outcome) -> Result<()> {
+    if case.fault.needs_disks() {
+        cluster.volumes.borrow_mut().use_disks();
+    }
     let sampler = Sampler::start(cluster);
     let mut allowed = BTreeSet::new();
     let result = strike_and_heal(cluster, templates, case, outcome, &mut allowed).await;
@@ -83,6 +87,8 @@ async fn act(cluster: &Rc<Cluster>, templates: &Templates, case: Case, outcome: 
         let history = judge::check_history(cluster, &sampler.seen.borrow(), &allowed);
         outcome.problems.extend(history);
     }
+    let damaged = (case.fault == Fault::ZeroPages).then(|| case.step.story.subject());
+    outcome.problems.extend(judge::panics(cluster, damaged));
     result
 }
 
@@ -95,7 +101,7 @@ async fn strike_and_heal(
     outcome: &mut Outcome,
     allowed: &mut BTreeSet<u64>,
 ) -> Result<()> {
-    let (step, story) = (case.step, case.step.story);
+    let story = case.step.story;
     let before = prepare(cluster, story).await.context("before")?;
     allowed.extend(before.iter().map(|settled| settled.cluster_id));
     let writer = start_writer(cluster);
@@ -104,16 +110,7 @@ async fn strike_and_heal(
         // What others had acknowledged in the last moment may be lost; what was there before is not.
         writer.forget();
     }
-    let armed = step.seam.arm(cluster, story.subject());
-    story.begin(cluster, templates).await.context("the story")?;
-    let held = armed.seen(cluster, story.subject(), story.lasts()).await?;
-    let (verdict, aftermath) = case.fault.strike(cluster, step).await.context("the fault")?;
-    match held {
-        Some(held) if case.fault == Fault::FailEtcdutl => rollback::fails_harmlessly(cluster, held, verdict).await?,
-        Some(held) => held.release(verdict),
-        None => {}
-    }
-    aftermath.end(cluster).await;
+    let witness = strike(cluster, templates, case).await?;
     let over = Instant::now();
     if is_lost(case) {
         allowed.insert(give_up(cluster).await.context("the cluster is lost")?);
@@ -149,11 +146,38 @@ async fn strike_and_heal(
     if story == Story::Large {
         large::was_never_evicted(cluster, story.subject())?;
     }
+    if case.fault == Fault::ZeroPages {
+        storage::archived_as_corrupt(cluster, story.subject())?;
+    }
     outcome.writes = check_writes(writer, cluster).await?;
+    if let Some(witness) = witness {
+        witness.after(cluster).await?;
+    }
     if let Some(before) = before {
         outcome.problems.extend(replaced(case, &before, &after));
     }
     Ok(())
+}
+
+/// Begins the story, strikes at the step, and ends the fault.
+async fn strike(cluster: &Rc<Cluster>, templates: &Templates, case: Case) -> Result<Option<Witness>> {
+    let (step, story) = (case.step, case.step.story);
+    let mut witness = Witness::of(cluster, case).await.context("before")?;
+    let armed = step.seam.arm(cluster, story.subject());
+    story.begin(cluster, templates).await.context("the story")?;
+    let held = armed.seen(cluster, story.subject(), story.lasts()).await?;
+    let (verdict, aftermath) = case.fault.strike(cluster, step).await.context("the fault")?;
+    match held {
+        Some(held) if case.fault == Fault::FailEtcdutl => rollback::fails_harmlessly(cluster, held, verdict).await?,
+        Some(held) => held.release(verdict),
+        None => {}
+    }
+    match &mut witness {
+        Some(witness) => witness.during(cluster).await.context("during the fault")?,
+        None => tokio::time::sleep(aftermath.lasts()).await,
+    }
+    aftermath.end(cluster)?;
+    Ok(witness)
 }
 
 /// The cluster at rest, and its members acquainted.

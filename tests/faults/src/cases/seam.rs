@@ -35,10 +35,13 @@ pub(crate) enum Seam {
     Line(&'static str),
     /// Bytes of the snapshot files of this beginning on the subject's volume; things go on meanwhile.
     Snapshot(&'static str, u64),
+    /// No event: the fault strikes once the client has written for a moment.
+    Writing,
 }
 
 /// A seam that is being watched.
 pub(crate) enum Armed {
+    Writing,
     Held(oneshot::Receiver<Caught>),
     Wal,
     Line(&'static str, broadcast::Receiver<Line>),
@@ -47,6 +50,8 @@ pub(crate) enum Armed {
 
 /// The time from one look at a volume to the next.
 const LOOK: Duration = Duration::from_millis(2);
+/// The time for which the client writes before a fault strikes a steady cluster.
+const WRITING: Duration = Duration::from_secs(2);
 
 impl Seam {
     /// The request or reply that is held, if it is one.
@@ -55,7 +60,7 @@ impl Seam {
             Self::Request(_, moment) | Self::ToOther(_, moment) | Self::ToOwn(_, moment) | Self::Anyones(_, moment) => {
                 Some(moment)
             }
-            Self::Door | Self::Making | Self::Wal | Self::Line(_) | Self::Snapshot(..) => None,
+            Self::Door | Self::Making | Self::Wal | Self::Line(_) | Self::Snapshot(..) | Self::Writing => None,
         }
     }
 
@@ -97,6 +102,7 @@ impl Seam {
             Self::Door => started("start etcd "),
             Self::Making => started("start etcdutl "),
             Self::Wal => Armed::Wal,
+            Self::Writing => Armed::Writing,
             Self::Line(text) => Armed::Line(text, cluster.lines.subscribe()),
             Self::Snapshot(name, bytes) => Armed::Snapshot(name, bytes),
         }
@@ -109,6 +115,10 @@ impl Armed {
         let work = async {
             match self {
                 Self::Held(caught) => Ok(Some(caught.await.context("the gate closed")?)),
+                Self::Writing => {
+                    tokio::time::sleep(WRITING).await;
+                    Ok(None)
+                }
                 Self::Wal => loop {
                     let volume = cluster.volumes.borrow_mut().of(subject)?;
                     if wal::has_wal(&volume.join("data")).unwrap_or(false) {

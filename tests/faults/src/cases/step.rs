@@ -1,5 +1,6 @@
 //! The steps of each story, in order, and how each is recognised from outside.
 
+use muster_api::crd::sick_member::SickMemberPolicy::{Report, Restart};
 use muster_api::protocol::transport::Transport::{Both, Plain, Tls};
 
 use super::large;
@@ -131,6 +132,9 @@ pub(crate) const STEPS: &[Step] = &[
     step("movein-led", Story::MoveIn, Seam::Anyones("MoveLeader", Done), "a seat leads, the reply is on its way"),
     step("movein-remove", Story::MoveIn, Seam::Anyones("MemberRemove", Asked), "the first member elsewhere is about to be removed"),
     step("movein-removed", Story::MoveIn, Seam::Anyones("MemberRemove", Done), "it is removed, the reply on its way"),
+    step("steady-leader", Story::Steady(2, Restart), Seam::Writing, "three members serve, and the seat leads"),
+    step("steady-follower", Story::Steady(0, Restart), Seam::Writing, "three members serve, and the seat follows"),
+    step("steady-report", Story::Steady(0, Report), Seam::Writing, "the seat follows, and the policy for sick members is Report"),
     step("large-receive", Story::Large, Seam::Snapshot("tmp", large::ARRIVING), "a part of the snapshot has arrived; etcd is silent"),
     step("large-restore", Story::Large, Seam::Snapshot("db", large::ARRIVED), "the snapshot has arrived and is the database; etcd restores it"),
     step("large-promote", Story::Large, Seam::Anyones("MemberPromote", Asked), "the promotion is on its way"),

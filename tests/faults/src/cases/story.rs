@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use muster_api::crd::leader_change::LeaderChange;
+use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::transport::{PeerListener, Transport};
 use rustix::process::Signal;
@@ -66,6 +67,8 @@ pub(crate) enum Story {
     Move(Transport, Transport),
     /// Two seats join three members that run elsewhere, which leave when the seats vote.
     MoveIn,
+    /// Three members only serve, with this seat as the leader and this policy.
+    Steady(u32, SickMemberPolicy),
     /// Seat 2 joins two members that have a large database, over a slow link.
     Large,
 }
@@ -95,6 +98,7 @@ impl Story {
             Self::Found | Self::Restore | Self::MoveIn | Self::Hook | Self::Assist | Self::Target | Self::Tidy => 2,
             Self::Join | Self::Recover | Self::Replace | Self::Resume | Self::Rejoin | Self::Large => 3,
             Self::NextKind(..) | Self::Move(..) | Self::Heal | Self::Return | Self::Rollback | Self::Crash => 3,
+            Self::Steady(..) => 3,
             Self::Grow | Self::Promote | Self::Evict | Self::Republish => 4,
         }
     }
@@ -118,10 +122,10 @@ impl Story {
 
     /// The seat that leads before.
     pub(crate) fn leader_before(self) -> u32 {
-        if matches!(self, Self::Hook | Self::Assist | Self::Crash) {
-            2
-        } else {
-            0
+        match self {
+            Self::Hook | Self::Assist | Self::Crash => 2,
+            Self::Steady(leader, _) => leader,
+            _ => 0,
         }
     }
 
@@ -171,8 +175,10 @@ impl Story {
             2 => templates.two.copy(kit, slot, folder).await,
             _ => templates.three.copy(kit, slot, folder).await,
         }?;
-        if self == Self::Large {
-            cluster.options.set(large::OPTIONS);
+        match self {
+            Self::Large => cluster.options.set(large::OPTIONS),
+            Self::Steady(_, policy) => cluster.objects.set_sick_member_policy(policy),
+            _ => {}
         }
         Ok(cluster)
     }
@@ -216,6 +222,7 @@ impl Story {
                 heal::lose_node(cluster).await?;
                 heal::bring_node_back(cluster).await
             }
+            Self::Steady(..) => Ok(()),
             Self::Join => cluster.scale(3),
             Self::Grow => cluster.scale(4),
             Self::Hook | Self::Assist | Self::Tidy => cluster.scale(2),

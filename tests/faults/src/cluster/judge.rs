@@ -119,9 +119,14 @@ fn members_are(seat: u32, view: &View, wanted: u32, listener: Option<PeerListene
 
 /// Asks an agent for its `/status`.
 pub(crate) async fn agent_report(address: Ipv4Addr) -> Result<Value> {
+    Ok(serde_json::from_str(&ask_agent(address, "/status").await?)?)
+}
+
+/// The body of an agent's response to a GET request.
+pub(crate) async fn ask_agent(address: Ipv4Addr, path: &str) -> Result<String> {
     let work = async {
         let stream = TcpStream::connect((address, AGENT_PORT)).await?;
-        Ok(serde_json::from_str(&http::get(stream, "/status").await?.body)?)
+        Ok(http::get(stream, path).await?.body)
     };
     let answer = tokio::time::timeout(Duration::from_secs(1), work).await;
     answer.unwrap_or_else(|_| Err(anyhow!("its agent does not answer")))
@@ -171,24 +176,26 @@ pub(crate) fn check_history(cluster: &Cluster, seen: &Seen, allowed: &BTreeSet<u
             }
         }
     }
-    problems.extend(panics(cluster));
     problems
 }
 
 /// The last line of an etcd 3.5 that was asked for its status right after it was removed.
 const REMOVED: &str = "panic: failed to find local ID in cluster members";
 
-/// Programs that panicked.
-fn panics(cluster: &Cluster) -> Vec<String> {
+/// Programs that panicked, apart from the etcd of a seat whose database was `damaged`.
+pub(crate) fn panics(cluster: &Cluster, damaged: Option<u32>) -> Vec<String> {
     let logs = std::fs::read_dir(&cluster.folder).into_iter().flatten().flatten();
     logs.filter(|entry| entry.path().extension().is_some_and(|ending| ending == "log"))
         .filter_map(|entry| {
             let text = std::fs::read(entry.path()).ok()?;
             let text = String::from_utf8_lossy(&text);
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let may_panic = damaged.is_some_and(|seat| name.starts_with(&format!("{CLUSTER}-{seat}.")));
+            let of_etcd = |line: &str| !may_panic && line.starts_with("panic: ") && line != REMOVED;
             let line = text
                 .lines()
-                .find(|line| line.contains("panicked at") || (line.starts_with("panic: ") && *line != REMOVED))?;
-            Some(format!("{}: {line}", entry.file_name().to_string_lossy()))
+                .find(|line| line.contains("panicked at") || of_etcd(line))?;
+            Some(format!("{name}: {line}"))
         })
         .collect()
 }

@@ -308,7 +308,7 @@ impl Cluster {
         .await
     }
 
-    /// Loses all pods at once, like a power cut.
+    /// Loses all pods at once. Their unsynced data survives.
     pub(crate) async fn lose_all_pods(&self) -> Result<()> {
         let pods = self.pods();
         for result in join_all(pods.iter().map(|pod| pod.kill())).await {
@@ -321,6 +321,8 @@ impl Cluster {
     /// Removes everything but the folder.
     pub(crate) async fn close(&self) -> Result<()> {
         self.over.set(true);
+        // First, because no process exits while it waits for a frozen disk.
+        self.volumes.borrow_mut().remove_disks();
         self.lose_all_pods().await?;
         for member in self.elsewhere.take() {
             member.end().await?;

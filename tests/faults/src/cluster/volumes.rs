@@ -1,12 +1,13 @@
-//! The volumes of seats: folders, one for each lifetime, kept until the case ends.
+//! The volumes of seats: folders or disks, one for each lifetime, kept until the case ends.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 
 use crate::stage::apart::command;
+use crate::stage::disk::Disk;
 
 /// All volumes that a case ever had.
 #[derive(Debug)]
@@ -17,6 +18,8 @@ pub(crate) struct Volumes {
     current: BTreeMap<u32, PathBuf>,
     /// Volumes of members that were removed, by seat.
     old: BTreeMap<u32, PathBuf>,
+    /// The disks by mount point; none if the volumes are plain folders.
+    disks: Option<BTreeMap<PathBuf, Disk>>,
 }
 
 impl Volumes {
@@ -27,11 +30,37 @@ impl Volumes {
             made: 0,
             current: BTreeMap::new(),
             old: BTreeMap::new(),
+            disks: None,
         }
+    }
+
+    /// Moves each volume to a disk of its own when it is first used.
+    pub(crate) fn use_disks(&mut self) {
+        self.disks.get_or_insert_default();
+    }
+
+    /// Thaws and unmounts all disks.
+    pub(crate) fn remove_disks(&mut self) {
+        self.disks = None;
+    }
+
+    /// The disk of the seat's volume.
+    pub(crate) fn disk(&mut self, seat: u32) -> Result<&mut Disk> {
+        let volume = self.current.get(&seat);
+        let disk = volume.and_then(|volume| self.disks.as_mut()?.get_mut(volume));
+        disk.with_context(|| format!("seat {seat} has no disk"))
     }
 
     /// The seat's volume; an empty one if it has none.
     pub(crate) fn of(&mut self, seat: u32) -> Result<PathBuf> {
+        let folder = self.folder_of(seat)?;
+        if let Some(disks) = self.disks.as_mut().filter(|disks| !disks.contains_key(&folder)) {
+            disks.insert(folder.clone(), Disk::over(&folder)?);
+        }
+        Ok(folder)
+    }
+
+    fn folder_of(&mut self, seat: u32) -> Result<PathBuf> {
         if let Some(known) = self.current.get(&seat) {
             return Ok(known.clone());
         }
@@ -69,7 +98,7 @@ impl Volumes {
     /// Every volume that there ever was.
     pub(crate) fn all(&self) -> Vec<PathBuf> {
         let entries = fs::read_dir(&self.root).into_iter().flatten().flatten();
-        entries.map(|entry| entry.path()).collect()
+        entries.map(|entry| entry.path()).filter(|path| path.is_dir()).collect()
     }
 
     /// Copies the present and the old volumes of another case.

@@ -27,6 +27,9 @@ use crate::stage::net::seat_of;
 /// The port of the API server.
 pub(crate) const PORT: u16 = 6443;
 
+/// The gate's name for a merge patch of the birth record's annotations, which is no step of any story.
+pub(crate) const ANNOTATE: &str = "ANNOTATE configmaps";
+
 type Body = UnsyncBoxBody<Bytes, Infallible>;
 
 /// Serves the objects at this address.
@@ -89,9 +92,13 @@ impl Server {
             .position(|part| *part == "namespaces")
             .map_or(path.len(), |at| at + 2);
         let (kind, name) = (path.get(at).copied().unwrap_or_default(), path.get(at + 1).copied());
+        let content_type = head.headers.get(hyper::header::CONTENT_TYPE);
+        let merges = content_type.is_some_and(|kind| kind == "application/merge-patch+json");
         let what = match (&head.method, name, kind) {
             (_, None, _) if watches => format!("WATCH {kind}"),
             (&Method::GET, None, _) => format!("LIST {kind}"),
+            (&Method::PATCH, _, "configmaps") if merges => ANNOTATE.to_owned(),
+            (method, _, "events") => format!("{method} {kind} {}", body["reason"].as_str().unwrap_or_default()),
             (method, _, "configmaps") if method != Method::GET => {
                 format!("{method} {kind} {}", phase(&body["data"]))
             }
@@ -111,16 +118,23 @@ impl Server {
             (&Method::GET, "endpointslices", None) => Ok(self.objects.endpoint_slices()),
             (&Method::GET, "configmaps", Some(_)) => self.objects.birth().ok_or((404, "NotFound")),
             (&Method::PUT, "configmaps", Some(_)) => self.objects.replace_birth(&body),
+            (&Method::PATCH, "configmaps", Some(_)) if merges => self.objects.annotate_birth(&body),
             (&Method::PATCH, "configmaps", Some(_)) => self.objects.apply_birth(&body),
             (&Method::GET, "etcdclusters", Some(_)) => Ok(self.objects.etcd_cluster()),
             (&Method::PATCH, "etcdclusters", Some(_)) => self.objects.apply_status(&body),
-            // Nothing depends on Events.
+            // Events are only counted, at the gate.
             (&Method::POST | &Method::PATCH, "events", _) => Ok(body),
             _ => {
                 self.gate
                     .note(&format!("{}: the fake API server does not know {what}", self.from));
                 Err((405, "MethodNotAllowed"))
             }
+        };
+        // An annotation can make a write conflict, and that reply is not the step at which the record is written.
+        let what = if answer.is_ok() {
+            what
+        } else {
+            format!("{what} refused")
         };
         self.pass(&what, Moment::Done).await;
         Ok(response(answer))

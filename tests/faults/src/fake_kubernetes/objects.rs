@@ -6,13 +6,16 @@ use std::net::Ipv4Addr;
 use std::rc::Rc;
 
 use muster_api::crd::leader_change::LeaderChange;
+use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::names::Names;
 use muster_api::protocol::orders::replacement::{Order, REPLACE};
 use muster_api::protocol::rollback::record as rollback;
 use muster_api::protocol::transport::PeerListener;
-use muster_api::protocol::workload::{LEADER_CHANGE, PEER_LISTENER, RETIRE, SHRINK, SLOW_DISK_POLICY};
+use muster_api::protocol::workload::{
+    LEADER_CHANGE, PEER_LISTENER, RETIRE, SHRINK, SICK_MEMBER_POLICY, SLOW_DISK_POLICY,
+};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
@@ -47,6 +50,7 @@ pub(crate) struct Objects {
     order: RefCell<Option<Order>>,
     /// True while the operator announces a rollback.
     rolls_back: Cell<bool>,
+    sick_member_policy: Cell<SickMemberPolicy>,
     slow_disk_policy: Cell<SlowDiskPolicy>,
     leader_change: Cell<LeaderChange>,
     birth: RefCell<Option<Value>>,
@@ -71,6 +75,7 @@ impl Objects {
             listener: Cell::new(None),
             order: RefCell::new(None),
             rolls_back: Cell::new(false),
+            sick_member_policy: Cell::default(),
             slow_disk_policy: Cell::default(),
             leader_change: Cell::default(),
             birth: RefCell::new(None),
@@ -120,6 +125,11 @@ impl Objects {
         self.set_changes();
     }
 
+    pub(crate) fn set_sick_member_policy(&self, policy: SickMemberPolicy) {
+        self.sick_member_policy.set(policy);
+        self.set_changes();
+    }
+
     pub(crate) fn set_slow_disk_policy(&self, policy: SlowDiskPolicy) {
         self.slow_disk_policy.set(policy);
         self.set_changes();
@@ -148,6 +158,10 @@ impl Objects {
             (rollback::HINT, self.rolls_back.get().then(|| "any".into())),
             (PEER_LISTENER, self.listener().map(|listener| listener.to_string())),
             (LEADER_CHANGE, self.leader_change.get().text().map(str::to_owned)),
+            (
+                SICK_MEMBER_POLICY,
+                self.sick_member_policy.get().text().map(str::to_owned),
+            ),
             (SLOW_DISK_POLICY, self.slow_disk_policy.get().text().map(str::to_owned)),
             // Agents have a use for it only if there are members elsewhere, which go when the seats vote.
             (RETIRE, Some("true".into())),
@@ -257,12 +271,18 @@ impl Objects {
         self.store_birth(data);
     }
 
+    /// Stores the birth record's data, and keeps its annotations.
     fn store_birth(&self, data: Value) -> Value {
+        let known = self.birth().unwrap_or_default();
+        self.store_annotated_birth(data, &known["metadata"]["annotations"])
+    }
+
+    fn store_annotated_birth(&self, data: Value, annotations: &Value) -> Value {
         let object = json!({
             "apiVersion": "v1", "kind": "ConfigMap",
             "metadata": {
                 "name": self.names.birth_record(), "namespace": NAMESPACE, "uid": "birth-uid",
-                "resourceVersion": self.next_version(),
+                "resourceVersion": self.next_version(), "annotations": annotations,
             },
             "data": data,
         });
@@ -270,14 +290,37 @@ impl Objects {
         object
     }
 
-    /// Replaces the birth record, if it is still the version that was read.
-    pub(crate) fn replace_birth(&self, new: &Value) -> Written {
+    /// The birth record, unless a write names another version.
+    fn birth_before(&self, new: &Value) -> Written {
         let known = self.birth().ok_or((404, "NotFound"))?;
         let read = &new["metadata"]["resourceVersion"];
         if read.is_string() && *read != known["metadata"]["resourceVersion"] {
             return Err((409, "Conflict"));
         }
-        Ok(self.store_birth(new["data"].clone()))
+        Ok(known)
+    }
+
+    /// Replaces the birth record, if it is still the version that was read.
+    pub(crate) fn replace_birth(&self, new: &Value) -> Written {
+        self.birth_before(new)?;
+        Ok(self.store_annotated_birth(new["data"].clone(), &new["metadata"]["annotations"]))
+    }
+
+    /// Applies a JSON merge patch to the birth record's annotations: null removes a key.
+    pub(crate) fn annotate_birth(&self, patch: &Value) -> Written {
+        let known = self.birth_before(patch)?;
+        let changes = patch["metadata"]["annotations"].as_object().ok_or((422, "Invalid"))?;
+        let before = known["metadata"]["annotations"]
+            .as_object()
+            .cloned()
+            .unwrap_or_default();
+        let mut annotations = before.clone();
+        annotations.extend(changes.clone());
+        annotations.retain(|_, value| !value.is_null());
+        if annotations == before {
+            return Ok(known);
+        }
+        Ok(self.store_annotated_birth(known["data"].clone(), &annotations.into()))
     }
 
     /// Applies the birth record: the keys in it, whether it is there or not.
@@ -332,6 +375,21 @@ mod tests {
         let read = objects.birth().unwrap();
         assert!(objects.replace_birth(&read).is_ok());
         assert_eq!(objects.replace_birth(&read), Err((409, "Conflict")));
+    }
+
+    #[test]
+    fn a_merge_patch_changes_only_the_annotations_that_it_names() {
+        let objects = Objects::new(3, &BirthRecord::unclaimed("", true));
+        let read = objects.birth().unwrap();
+        let annotate = |changes: Value| objects.annotate_birth(&json!({ "metadata": { "annotations": changes } }));
+        annotate(json!({ "a": "1", "b": "2" })).unwrap();
+        assert_eq!(objects.replace_birth(&read), Err((409, "Conflict")));
+        objects.apply_birth(&read).unwrap();
+        let patched = annotate(json!({ "a": null, "c": "3" })).unwrap();
+        assert_eq!(patched["metadata"]["annotations"], json!({ "b": "2", "c": "3" }));
+        assert_eq!(patched["data"], read["data"]);
+        objects.delete_birth();
+        assert_eq!(annotate(json!({ "a": "1" })), Err((404, "NotFound")));
     }
 
     #[test]

@@ -5,7 +5,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::{Command, ExitCode, Stdio};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use rustix::mount::{MountFlags, mount};
@@ -16,6 +16,18 @@ pub(crate) const ROOT: &str = "/run/faults";
 
 /// The environment variable that tells a process that it is inside.
 const INSIDE: &str = "MUSTER_FAULTS_INSIDE";
+
+/// The script that thaws all disks of the run, whose folder is `$0`. Not even SIGKILL ends a process that waits for a frozen
+/// disk.
+const THAW: &str = r#"for image in "$0"/cases/*/volumes/*.img; do
+    [ "$(stat -c %d "$image")" = "$(stat -c %d "${image%.img}")" ] || fsfreeze --unfreeze "${image%.img}"
+done"#;
+
+/// The script that starts the run's processes. It leaves one process outside of them, which runs [`THAW`] (`$1`) after its
+/// standard input has closed, so also if the run is killed.
+const ENTER: &str = r#"setsid --fork sh -c "read -r _; sleep 1; $1" "$0" >/dev/null 2>&1
+shift
+exec unshare --pid --fork --kill-child=KILL -- "$@" </dev/null"#;
 
 /// The processes of one run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,23 +55,18 @@ impl Part {
 pub(crate) fn go_inside() -> Result<ExitCode> {
     ensure!(rustix::process::geteuid().is_root(), "network namespaces need root");
     // Should this process die, so does the first one inside, and with it all of them.
-    let status = Command::new("setpriv")
-        .args([
-            "--pdeathsig",
-            "KILL",
-            "--",
-            "unshare",
-            "--net",
-            "--mount",
-            "--pid",
-            "--fork",
-        ])
-        .args(["--kill-child=KILL", "--propagation", "private", "--mount-proc", "--"])
+    let mut inside = Command::new("setpriv")
+        .args(["--pdeathsig", "KILL", "--", "unshare", "--net", "--mount"])
+        .args(["--propagation", "private", "--", "sh", "-c", ENTER, ROOT, THAW])
         .arg(std::env::current_exe()?)
         .args(std::env::args_os().skip(1))
         .env(INSIDE, "1")
-        .status()
+        .stdin(Stdio::piped())
+        .spawn()
         .context("setpriv and unshare (Debian: util-linux)")?;
+    // `wait` would close it.
+    let _stdin = inside.stdin.take();
+    let status = inside.wait()?;
     Ok(status
         .code()
         .and_then(|code| u8::try_from(code).ok())
@@ -69,6 +76,7 @@ pub(crate) fn go_inside() -> Result<ExitCode> {
 /// Starts the run beside this process, and takes leave of every process whose parent is gone: one that nobody
 /// takes leave of keeps its pod's process 1 from ending.
 pub(crate) fn bury_the_dead() -> Result<ExitCode> {
+    mount("proc", "/proc", "proc", MountFlags::empty(), None).context("mounting /proc")?;
     let run = Command::new(std::env::current_exe()?)
         .args(std::env::args_os().skip(1))
         .spawn()?;
@@ -76,6 +84,8 @@ pub(crate) fn bury_the_dead() -> Result<ExitCode> {
     loop {
         match waitpid(None, WaitOptions::empty()) {
             Ok(Some((pid, status))) if pid == run => {
+                // The run may have crashed with a frozen disk.
+                _ = command("sh", &["-c", THAW, ROOT]);
                 let code = status.exit_status().and_then(|code| u8::try_from(code).ok());
                 return Ok(code.map_or(ExitCode::FAILURE, ExitCode::from));
             }

@@ -9,7 +9,7 @@
 //! A case sets a trap for one passage; what is caught waits until the case has struck,
 //! and then goes on, or is lost. A cut link swallows everything, in silence.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io::Write as _;
 use std::path::Path;
@@ -90,6 +90,7 @@ struct State {
     slow: Option<(Party, Duration)>,
     rate: Option<(Party, u64)>,
     last_change: Option<Instant>,
+    requests: BTreeMap<(Party, String), usize>,
 }
 
 /// The gate of one case.
@@ -103,7 +104,14 @@ pub(crate) struct Gate {
 /// Requests that change who is a member.
 const CHANGES: [&str; 3] = ["MemberAdd", "MemberRemove", "MemberPromote"];
 /// Passages that are not worth a line in the journal.
-const QUIET: [&str; 5] = ["Status", "Range", "MemberList", "GET /status", "POST /raft"];
+const QUIET: [&str; 6] = [
+    "Status",
+    "Range",
+    "MemberList",
+    "GET /status",
+    "GET /readyz/linearizable_read",
+    "POST /raft",
+];
 
 impl Gate {
     /// A gate that lets everything pass, and keeps a journal.
@@ -182,6 +190,15 @@ impl Gate {
         self.state().last_change.unwrap_or(self.start).elapsed()
     }
 
+    /// The number of a party's requests so far that begin with `prefix`.
+    pub(crate) fn requests(&self, from: Party, prefix: &str) -> usize {
+        let state = self.state();
+        let all = state.requests.iter();
+        all.filter(|((party, what), _)| *party == from && what.starts_with(prefix))
+            .map(|(_, count)| count)
+            .sum()
+    }
+
     /// Writes a line into the journal.
     pub(crate) fn note(&self, line: &str) {
         let mut journal = self.journal.lock().unwrap_or_else(PoisonError::into_inner);
@@ -200,6 +217,9 @@ impl Gate {
         }
         let trap = {
             let mut state = self.state();
+            if passage.moment == Moment::Asked {
+                *state.requests.entry((passage.from, passage.what.clone())).or_default() += 1;
+            }
             state.traps.retain(|(_, trap)| !trap.is_closed());
             let found = state.traps.iter().position(|(fits, _)| fits(&passage));
             found.map(|at| state.traps.swap_remove(at).1)

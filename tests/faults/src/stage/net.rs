@@ -16,7 +16,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 
 use anyhow::Result;
-use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, PEER_PORT, REPORT_PORT, TRANSIT_PORT};
+use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, METRICS_PORT, PEER_PORT, REPORT_PORT, TRANSIT_PORT};
 
 use super::apart::command;
 
@@ -25,7 +25,14 @@ pub(crate) const PROXY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 77);
 /// A proxy listens on the port it stands for plus this.
 pub(crate) const SHIFT: u16 = 10_000;
 /// The ports that are led through proxies.
-pub(crate) const PORTS: [u16; 5] = [CLIENT_PORT, PEER_PORT, TRANSIT_PORT, AGENT_PORT, REPORT_PORT];
+pub(crate) const PORTS: [u16; 6] = [
+    CLIENT_PORT,
+    METRICS_PORT,
+    PEER_PORT,
+    TRANSIT_PORT,
+    AGENT_PORT,
+    REPORT_PORT,
+];
 
 /// The network of one case.
 #[derive(Debug, Clone, Copy)]
@@ -70,7 +77,10 @@ impl Net {
         for port in PORTS {
             let to = port + SHIFT;
             rules += &format!("-A PREROUTING ! -s {gateway} -p tcp --dport {port} -j REDIRECT --to-ports {to}\n");
-            rules += &format!("-A OUTPUT -o lo ! -s {PROXY} -p tcp --dport {port} -j REDIRECT --to-ports {to}\n");
+            // A pod's probes of its own etcd are no step, and no network fault reaches them.
+            if port != METRICS_PORT {
+                rules += &format!("-A OUTPUT -o lo ! -s {PROXY} -p tcp --dport {port} -j REDIRECT --to-ports {to}\n");
+            }
         }
         rules += "COMMIT\n";
         let script = format!(

@@ -1,5 +1,5 @@
 //! The proxies of a pod: one for etcd's clients, which sees single requests, and plain ones
-//! for etcd's peers and the agent's port, which see what a connection begins with.
+//! for etcd's other ports and the agent's, which see what a connection begins with.
 
 use std::fs::File;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
