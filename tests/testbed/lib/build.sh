@@ -24,6 +24,7 @@ optional_targets() {
 	echo "helm-controller helm-controller five-minutes"
 	echo "kube-router kube-router two-minutes"
 	echo "watchmaker watchmaker one-minute"
+	echo "delay delay a-few-seconds"
 	echo "versitygw versitygw two-minutes"
 	echo "fake-gcs-server fake-gcs-server two-minutes"
 	echo "azurite azurite one-minute"

@@ -53,7 +53,8 @@ heal_slow_disks() {
 	for name in $(slow_disks); do stop_daemon "$name"; done
 }
 
-is_volume() { [[ $(losetup --noheadings --output BACK-FILE "$1" 2>/dev/null) == "$(realpath -m "$NODES")"/* ]]; }
+# is_volume DEVICE [NODE]
+is_volume() { [[ $(losetup --noheadings --output BACK-FILE "$1" 2>/dev/null) == "$(realpath -m "$NODES/${2:-}")"/* ]]; }
 
 # find_volume NAMESPACE/POD: prints the loop device of the pod's volume. The other classes share the machine's file system.
 find_volume() {
@@ -85,12 +86,13 @@ hang_disk() {
 	[[ -z ${2:-} ]] || { sleep "$2" && thaw_disks "$1"; }
 }
 
-# thaw_disks [NAMESPACE/POD]: by default, those of all pods
+# thaw_disks [NAMESPACE/POD] [NODE]: by default, those of all pods on all nodes
 thaw_disks() {
 	local file device error
 	for file in "$FAULTS"/hung/*; do
 		[[ -f $file && (-z ${1:-} || $(cat "$file" 2>/dev/null) == "$1") ]] || continue
 		device=/dev/${file##*/}
+		[[ -z ${2:-} ]] || is_volume "$device" "$2" || continue
 		if is_volume "$device" && ! error=$(LC_ALL=C on_volume "$device" fsfreeze --unfreeze 2>&1); then
 			# EINVAL means that it is not frozen.
 			[[ $error == *"unfreeze failed: Invalid argument"* ]] || die "cannot thaw $device: $error"

@@ -12,6 +12,9 @@ fault() {
 		thaw_disks
 		heal_slow_disks
 		;;
+	delay) delay_traffic "$@" ;;
+	steer) steer_traffic -I "$@" ;;
+	unsteer) steer_traffic -D "$@" ;;
 	count) count_packets "$@" ;;
 	count-traffic) count_traffic "$@" ;;
 	list)

@@ -48,6 +48,7 @@ remove_node() {
 	((${node#node} > $(node_count))) || die "$node is a node of 'up': only those of 'add-node' can be removed"
 	[[ -d $NODES/$node ]] || return 0
 	in_net fabric ip link del "$PREFIX-$node" 2>/dev/null || true
+	thaw_disks "" "$node"
 	cgroup_kill "$node"
 	rm -f "$RUN/$node"-*.pid
 	k delete node "$node" --ignore-not-found >/dev/null

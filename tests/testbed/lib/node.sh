@@ -93,6 +93,7 @@ start_nodes() {
 # Disconnects the node first, so that no FIN or RST tells its peers that it has died.
 kill_node() {
 	pull_cable "$1"
+	thaw_disks "" "$1"
 	cgroup_kill "$1"
 	rm -f "$RUN/$1"-*.pid
 }

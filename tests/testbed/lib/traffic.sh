@@ -149,6 +149,7 @@ heal_traffic() {
 
 heal_all() {
 	local file
+	for file in "$RUN"/delay-*.pid; do [[ ! -f $file ]] || stop_daemon "$(basename "$file" .pid)"; done
 	for file in "$FAULTS"/cuts/*; do [[ ! -f $file ]] || heal_key "${file##*/}"; done
 	for file in "$FAULTS"/counters/*; do [[ ! -d $file ]] || remove_counter "${file##*/}"; done
 }
@@ -217,8 +218,36 @@ remove_counter() {
 	for node in $(node_names); do raw_remove "net:$node" "$1"; done
 }
 
+# delay_traffic NAMESPACE/POD MILLISECONDS. The rule stays, but does nothing without the program.
+delay_traffic() {
+	local name folder found pid rule=(PREROUTING -i eth0 -j NFQUEUE --queue-bypass)
+	[[ ${2:-} =~ ^(0|[1-9][0-9]*)$ ]] || die "usage: fault delay NAMESPACE/POD MILLISECONDS"
+	split_pod "$1"
+	name=delay-${1/\//_}
+	stop_daemon "$name"
+	(($2)) || return 0
+	folder=$(bin delay)
+	[[ -d $folder ]] || die "the program is missing: run testbed build delay"
+	found=$(find_sandbox "$1") || exit 1
+	read -r _ _ pid <<<"$found"
+	local in_pod=(nsenter "--net=/proc/$pid/ns/net")
+	launch delays "$name" "${in_pod[@]}" "$folder/delay" "$2ms"
+	wait_for 10 "the queue of packets" grep -q . "/proc/$pid/net/netfilter/nfnetlink_queue" || exit 1
+	# A queued packet skips the rest of its table, so the rule is not in that of the cuts.
+	"${in_pod[@]}" iptables -w -t mangle -C "${rule[@]}" 2>/dev/null || "${in_pod[@]}" iptables -w -t mangle -A "${rule[@]}"
+}
+
+# steer_traffic -I|-D SERVICE-IP POD-IP: adds or deletes a redirection ahead of kube-proxy's, for the clients of `testbed exec`
+steer_traffic() {
+	(($# == 3)) || die "usage: fault steer|unsteer SERVICE-IP POD-IP"
+	in_net cp iptables -w -t nat "$1" OUTPUT -d "$2" -p tcp -j DNAT --to-destination "$3"
+	# The next packet of an open connection then reaches that pod, which resets it. conntrack fails if there is no connection.
+	[[ $1 == -D ]] || in_net cp conntrack -D --orig-dst "$2" &>/dev/null || true
+}
+
 show_faults() {
 	local file
+	for file in "$RUN"/delay-*.pid; do [[ ! -f $file ]] || basename "$file" .pid | sed 's|-| |; s|_|/|'; done
 	for file in "$FAULTS"/cuts/*; do [[ ! -f $file ]] || echo "cut $(head -n 1 "$file")"; done
 	for file in "$FAULTS"/counters/*/about; do [[ ! -f $file ]] || echo "count-traffic $(cat "$file")"; done
 }

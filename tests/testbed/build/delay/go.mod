@@ -1,0 +1,3 @@
+module muster/testbed/delay
+
+go 1.25.0
