@@ -11,7 +11,7 @@ use crate::error::BackupError;
 use crate::restore::payload::Payload;
 use crate::restore::rebuild::{Rebuild, Wanted};
 use crate::restore::source::ChosenSnapshot;
-use crate::store::SnapshotStore;
+use crate::store::{SnapshotStore, sync_name_or_delete};
 
 /// Runs the command.
 ///
@@ -48,5 +48,6 @@ pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Resul
         .await?;
     file.as_file().sync_all().map_err(unwritten)?;
     file.persist_noclobber(path).map_err(|error| unwritten(error.error))?;
+    sync_name_or_delete(path).map_err(unwritten)?;
     Ok(snapshot.source())
 }

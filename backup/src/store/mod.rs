@@ -41,6 +41,7 @@ use object_store::path::Path;
 pub(crate) use index::Index;
 pub(crate) use reader::SegmentReader;
 pub(crate) use refusal::refusal;
+pub(crate) use volume::sync_name_or_delete;
 
 /// The extension of an entry.
 const ENTRY: &str = "json";

@@ -60,7 +60,9 @@ impl StagedFile {
 /// Creates an empty file unless it exists. Returns whether it was created.
 pub(super) async fn take(path: &Path) -> object_store::Result<bool> {
     blocking(path, |path| match create_new(path) {
-        Ok(file) => close(file).map(|()| true),
+        Ok(file) => close(file)
+            .map(|()| true)
+            .inspect_err(|_| _ = std::fs::remove_file(path)),
         Err(error) if error.kind() == ErrorKind::AlreadyExists && path.exists() => Ok(false),
         Err(error) => Err(error),
     })
@@ -115,46 +117,61 @@ fn create_new(path: &Path) -> io::Result<File> {
     if let Some(folder) = missing.first() {
         std::fs::create_dir_all(folder)?;
     }
-    missing.into_iter().try_for_each(sync_name)?;
+    if let Err(error) = missing.iter().copied().try_for_each(sync_name) {
+        // The next attempt syncs only the folders that it creates.
+        _ = missing.iter().try_for_each(std::fs::remove_dir);
+        return Err(error);
+    }
     // Not `File::create_new`, which also opens for reading.
     File::options().write(true).create_new(true).open(path)
 }
 
 fn publish(path: &Path) -> io::Result<()> {
     match std::fs::rename(staged(path), path) {
-        Err(error) if is_unsupported(&error) => {
+        Err(error) if is_unsupported_for_names(&error) => {
             let (mut from, mut to) = (File::open(staged(path))?, create_new(path)?);
             let copied = io::copy(&mut from, &mut to).and_then(|_| close(to));
             copied.inspect_err(|_| _ = std::fs::remove_file(path))?;
         }
         renamed => renamed?,
     }
-    sync_name(path)
+    sync_name_or_delete(path)
 }
 
 /// Mounted buckets upload a file when it is closed, and report a failure only then.
 fn close(file: File) -> io::Result<()> {
-    sync(&file)?;
-    Ok(nix::unistd::close(file)?)
+    match file.sync_all() {
+        Err(error) if !is_unsupported(&error) => Err(error),
+        _ => Ok(nix::unistd::close(file)?),
+    }
+}
+
+/// Makes the name of a new file durable.
+///
+/// # Errors
+/// Its folder cannot be synced. The file is then deleted, so that the next attempt does not rely on it.
+pub(crate) fn sync_name_or_delete(path: &Path) -> io::Result<()> {
+    sync_name(path).inspect_err(|_| _ = std::fs::remove_file(path))
 }
 
 /// Makes the name of a file or folder durable.
 fn sync_name(path: &Path) -> io::Result<()> {
-    path.parent().map_or(Ok(()), |folder| sync(&File::open(folder)?))
-}
-
-fn sync(file: &File) -> io::Result<()> {
-    match file.sync_all() {
-        Err(error) if is_unsupported(&error) => Ok(()),
+    match File::open(path.with_file_name(".")).and_then(|folder| folder.sync_all()) {
+        Err(error) if is_unsupported_for_names(&error) => Ok(()),
         synced => synced,
     }
 }
 
-/// Whether a file system reports an unsupported operation: ENOSYS, EOPNOTSUPP, EINVAL, EPERM, EACCES or EXDEV.
+/// For renames and folders, EPERM and EACCES mean "unsupported" too. From a file's `fsync` on NFS, they mean a failed write.
+fn is_unsupported_for_names(error: &io::Error) -> bool {
+    is_unsupported(error) || error.kind() == ErrorKind::PermissionDenied
+}
+
+/// Whether a file system reports an unsupported operation: ENOSYS, EOPNOTSUPP, EINVAL or EXDEV.
 fn is_unsupported(error: &io::Error) -> bool {
     matches!(
         error.kind(),
-        ErrorKind::Unsupported | ErrorKind::InvalidInput | ErrorKind::PermissionDenied | ErrorKind::CrossesDevices
+        ErrorKind::Unsupported | ErrorKind::InvalidInput | ErrorKind::CrossesDevices
     )
 }
 

@@ -1,6 +1,6 @@
 // Preloaded into every run of the program under test. A run that looks up a real name, or connects to anything but 127.0.0.1,
 // aborts before it sends a packet: no test can fall back to a cloud's endpoint or metadata address. Names below .test are
-// 127.0.0.1. The variables FAIL_LINK, FAIL_RENAME, FAIL_FSYNC and FAIL_CLOSE hold an errno for these calls on a volume.
+// 127.0.0.1. The variables FAIL_LINK, FAIL_RENAME, FAIL_FSYNC, FAIL_FOLDER_FSYNC and FAIL_CLOSE hold an errno for these calls on a volume.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <dlfcn.h>
@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
@@ -51,7 +52,9 @@ int rename(const char *from, const char *to) {
 }
 
 int fsync(int file) {
-	return fails("FAIL_FSYNC") ? -1 : REAL(fsync)(file);
+	struct stat status;
+	int is_folder = !fstat(file, &status) && S_ISDIR(status.st_mode);
+	return fails(is_folder ? "FAIL_FOLDER_FSYNC" : "FAIL_FSYNC") ? -1 : REAL(fsync)(file);
 }
 
 int close(int file) {
