@@ -4,6 +4,7 @@ mod copied_volumes;
 mod data_protection;
 mod deleted_pvc;
 mod early_compaction;
+mod faulty_disks;
 mod foreign_volume;
 mod full_database;
 mod inconsistent_data;
@@ -26,4 +27,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     data_protection::SCENARIOS,
     deleted_pvc::SCENARIOS,
     foreign_volume::SCENARIOS,
+    faulty_disks::SCENARIOS,
 ];
