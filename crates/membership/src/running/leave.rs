@@ -53,11 +53,7 @@ const DRAIN_HOLD: Duration = TIME_TO_DRAIN.saturating_mul(2);
 pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Option<Draft> {
     let workload = match observed.workload.check(now) {
         Freshness::Stale => return Some(Draft::read(needs(status))),
-        // Deleting the EtcdCluster also deletes the agents' RBAC permissions, so the read will never succeed. The watch
-        // is enough here, because staying a member is always safe.
-        Freshness::Failed(_)
-            if observed.hook_waits && matches!(observed.hint, Some(Workload::Missing | Workload::Deleting)) =>
-        {
+        Freshness::Failed(_) if observed.hook_waits && is_deleted(observed, now) => {
             return Some(Draft::act(
                 serving_phase(status),
                 Reason::PodEnding,
@@ -94,6 +90,14 @@ pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memor
                 .then(|| stay_member(observed, status, workload, memory, now))
         }
     }
+}
+
+/// Whether the StatefulSet cannot be read, and its watch has shown that it was deleted. Deleting the EtcdCluster also deletes
+/// the agents' RBAC permissions, so the read will never succeed. The watch is enough to release the hook, because staying a
+/// member is always safe.
+pub(super) fn is_deleted(observed: &Observed, now: Time) -> bool {
+    matches!(observed.workload.check(now), Freshness::Failed(_))
+        && matches!(observed.hint, Some(Workload::Missing | Workload::Deleting))
 }
 
 /// Ends the drain's timer with any decision that makes the pod ready again, so that the next drain gets its full time.

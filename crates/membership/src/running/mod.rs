@@ -61,7 +61,7 @@ pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Dr
 fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
     let stays = |workload: &Workload| !matches!(workload.demand(observed.me.seat), Demand::Unwanted(_));
     if memory.hook_since.is_some_and(|since| now.since(since) > RETRY_INTERVAL)
-        && observed.workload.fresh(now).is_some_and(stays)
+        && (observed.workload.fresh(now).is_some_and(stays) || leave::is_deleted(observed, now))
     {
         return Draft::act(
             Phase::Waiting,
