@@ -166,6 +166,21 @@ pub(crate) fn slow_leader_replaced(seat: Seat, latency: Duration, to: &str) -> S
     }
 }
 
+/// The Event of a sick member's restart. Such restarts have their own backoff.
+pub(crate) fn sick_member_restarted(seat: Seat, unserved: Duration, disk_hangs: bool) -> SeatEvent {
+    let (seconds, cause) = (unserved.as_secs(), if disk_hangs { " and its disk hangs" } else { "" });
+    SeatEvent {
+        warning: true,
+        reason: Reason::SickMemberRestarted,
+        note: format!(
+            "the member has not served for {seconds} s{cause}, while a quorum of the other voters serves; \
+             restarting etcd so that its clients reconnect"
+        ),
+        seat,
+        member: None,
+    }
+}
+
 /// The Event of an early compaction that has `kept` this much history. It is a warning if that is below the minimum.
 pub(crate) fn history_shortened(seat: Seat, kept: Duration, warning: bool) -> SeatEvent {
     let seconds = kept.as_secs();

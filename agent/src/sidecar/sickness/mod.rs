@@ -20,14 +20,14 @@ use std::time::Duration;
 
 use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_membership::sickness::{Finding, History, Inquiry, Signs, Step};
-use muster_membership::{Identity, Reason, Seat, Time};
+use muster_membership::{Identity, Seat, Time};
 use prometheus_client::metrics::counter::Counter;
 use tokio::sync::watch;
 
 use super::context::Context;
 use super::member::MemberView;
 use crate::kubernetes::EventWriter;
-use crate::kubernetes::events::SeatEvent;
+use crate::kubernetes::events::log::sick_member_restarted;
 use crate::socket::server::LauncherPhase;
 
 /// The interval between verdicts while the member serves, and while it does not.
@@ -126,7 +126,8 @@ impl Sickness {
                 (Some(Step::Restart { disk_hangs }), LauncherPhase::Running { plan, .. })
                     if self.ctx.launcher.send_restart(plan, disk_hangs).is_ok() =>
                 {
-                    let event = self.restart_event(now.since(signs.unserved_since.unwrap_or(now)), disk_hangs);
+                    let unserved = now.since(signs.unserved_since.unwrap_or(now));
+                    let event = sick_member_restarted(self.ctx.seat, unserved, disk_hangs);
                     tracing::warn!("{}", event.note);
                     events.send(event);
                     restarts.inc();
@@ -138,20 +139,6 @@ impl Sickness {
             set(&self.outcome, Outcome { finding, restarted_at });
             let is_busy = signs.has_started && signs.unserved_since.is_some();
             tokio::time::sleep(if is_busy { BUSY_INTERVAL } else { IDLE_INTERVAL }).await;
-        }
-    }
-
-    fn restart_event(&self, unserved: Duration, disk_hangs: bool) -> SeatEvent {
-        let (seconds, cause) = (unserved.as_secs(), if disk_hangs { " and its disk hangs" } else { "" });
-        SeatEvent {
-            warning: true,
-            reason: Reason::SickMemberRestarted,
-            note: format!(
-                "the member has not served for {seconds} s{cause}, while a quorum of the other voters serves; \
-                 restarting etcd so that its clients reconnect"
-            ),
-            seat: self.ctx.seat,
-            member: None,
         }
     }
 }
