@@ -57,6 +57,8 @@ var keptFields = map[string][]string{
 	"StatefulSet": {"spec.selector", "spec.serviceName", "spec.podManagementPolicy", "spec.volumeClaimTemplates", "spec.replicas"},
 	"Service":     {"spec.type", "spec.clusterIP", "spec.selector", "spec.ports"},
 	"ConfigMap":   {"data"},
+	"Secret":      {"type", "data"},
+	"CronJob":     {"spec.schedule", "spec.jobTemplate.spec.template.spec.volumes"},
 	"RoleBinding": {"roleRef"},
 	"Certificate": {"spec.secretName", "spec.issuerRef"},
 }
@@ -73,12 +75,41 @@ func TestReleasedValuesOfTheEtcdChartUpgradeTheirObjects(t *testing.T) {
 			lines = append(lines, asJSON(object)+"\n")
 		}
 		record(t, path, lines)
-		// The agent's tag follows the chart's version.
+		// The tags of Muster's images follow the chart's version.
 		then := strings.TrimSpace(read(t, filepath.Join(values, "../../version.txt")))
 		now := parse(t, read(t, etcdChart+"/Chart.yaml"))["appVersion"].(string)
-		manifest := strings.NewReplacer("\n", "\n---\n", "agent:"+then, "agent:"+now).Replace(read(t, path))
+		manifest := strings.NewReplacer("\n", "\n---\n", "agent:"+then, "agent:"+now, "backup:"+then, "backup:"+now).Replace(read(t, path))
 		for name, object := range parseObjects(t, manifest) {
+			if object["kind"] == "Job" {
+				name = restoreJob(present, name)
+			}
 			upgrades(t, path+": "+name, present[name], object)
+		}
+	}
+}
+
+// restoreJob returns the name of the Job that replaces an earlier one. The names end in a digest of the immutable pod template.
+func restoreJob(present map[string]tree, earlier string) string {
+	for name := range present {
+		if strings.HasPrefix(name, earlier[:strings.LastIndex(earlier, "-")]) {
+			return name
+		}
+	}
+	return earlier
+}
+
+// keepsStore checks that a Job still has the arguments and mounts that choose its store, its snapshots and their retention.
+func keepsStore(t *testing.T, name string, present, earlier any) {
+	t.Helper()
+	for _, field := range []string{"args", "volumeMounts"} {
+		list := func(job any) []any {
+			items, _ := get(get(job, "spec.template.spec.containers").([]any)[0], field).([]any)
+			return items
+		}
+		for _, item := range list(earlier) {
+			if !strings.Contains(asJSON(list(present)), asJSON(item)) {
+				t.Errorf("%s has lost %s from its %s", name, asJSON(item), field)
+			}
 		}
 	}
 }
@@ -92,7 +123,12 @@ func upgrades(t *testing.T, name string, present, earlier tree) {
 	for _, field := range keptFields[earlier["kind"].(string)] {
 		equal(t, name+" "+field, get(present, field), get(earlier, field))
 	}
-	if earlier["kind"] == "ConfigMap" {
+	switch earlier["kind"] {
+	case "Job":
+		keepsStore(t, name, present, earlier)
+	case "CronJob":
+		keepsStore(t, name, get(present, "spec.jobTemplate"), get(earlier, "spec.jobTemplate"))
+	case "ConfigMap":
 		then, _ := get(earlier, "metadata.annotations").(tree)
 		now, _ := get(present, "metadata.annotations").(tree)
 		equal(t, name+" resource policy", now["helm.sh/resource-policy"], then["helm.sh/resource-policy"])

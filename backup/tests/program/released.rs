@@ -53,3 +53,21 @@ async fn each_point_of_a_released_continuous_backup_has_its_keys() {
         }
     }
 }
+
+/// The CronJob of a release with a password saved two snapshots, and `/shop/later` was written between them.
+#[tokio::test]
+async fn the_store_of_a_released_chart_restores_its_latest_snapshot_with_the_password() {
+    for store in muster_test_compatibility::paths("stored/chart-store") {
+        let world = World::with_store(&format!("file://{}", store.display()));
+        let listed = world.run(&["list"]).await.unwrap();
+        assert_eq!(listed.matches("prod/shop-etcd/").count(), 2, "{listed}");
+        let seat = Seat::start(&[], &[], None).await;
+        let restore = ["restore", "--latest-of", "prod/shop-etcd", "--to", &seat.url];
+        world.run(&restore).await.unwrap();
+        let database = String::from_utf8_lossy(&seat.talk.lock().unwrap().whole[0]).into_owned();
+        // A bcrypt hash begins with `$2a$`.
+        for text in ["/shop/kept", "/shop/later", "$2a$"] {
+            assert!(database.contains(text), "{text} is missing from {}", store.display());
+        }
+    }
+}
