@@ -42,6 +42,7 @@ mod sampler;
 mod scenario;
 mod scenarios;
 mod selection;
+mod sick;
 mod svg;
 mod world;
 mod writer;

@@ -11,6 +11,8 @@ use crate::bed::Bed;
 use crate::cluster::{By, Cluster};
 use crate::judge;
 use crate::kubectl::Kubectl;
+use crate::sick::{Sickness, restarts};
+use crate::wait::secs;
 use crate::world::{OPERATOR, SYSTEM};
 
 use super::schedule::Action;
@@ -21,6 +23,10 @@ pub(super) struct Faults {
     done: RefCell<BTreeMap<&'static str, usize>>,
     skipped: Cell<usize>,
     active: Rc<Cell<usize>>,
+    /// True while a sickness has the cluster to itself.
+    pub(super) is_reserved: Cell<bool>,
+    /// The sicknesses in which the agent was seen to restart its member.
+    restarted: RefCell<Vec<Sickness>>,
 }
 
 impl Faults {
@@ -72,6 +78,13 @@ impl Faults {
                 )
                 .await?;
             }
+            Action::Sicken(..) if *size < 3 => return self.skip(cluster, action),
+            Action::Sicken(number, sickness, span) => {
+                self.is_reserved.set(true);
+                let result = self.sicken(cluster, seat(number), *size, *sickness, *span).await;
+                self.is_reserved.set(false);
+                result?;
+            }
             Action::LoseVolume(number) => {
                 // With anything else broken this could be the one fault too many.
                 if *size < 3 || self.active.get() > 0 || judge::look(cluster, *size).await.is_err() {
@@ -89,10 +102,11 @@ impl Faults {
         let done = self.done.borrow();
         let all: Vec<_> = done.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
         format!(
-            "{} events: {}; {} skipped",
+            "{} events: {}; {} skipped; members were restarted for {:?}",
             done.values().sum::<usize>(),
             all.join(", "),
-            self.skipped.get()
+            self.skipped.get(),
+            self.restarted.borrow()
         )
     }
 
@@ -114,6 +128,39 @@ impl Faults {
         self.for_a_while(cluster, &format!("cut {ends}"), &format!("heal {ends}"), span)
             .await?;
         Ok(true)
+    }
+
+    /// Makes a member sick. Its agent acts only if the others serve, so the cluster gets some time to recover first.
+    async fn sicken(
+        &self,
+        cluster: &Cluster<'_>,
+        seat: u32,
+        size: u32,
+        sickness: Sickness,
+        span: Duration,
+    ) -> Result<()> {
+        if let Err(error) = cluster.converged(size, secs(20)).await {
+            cluster.cx.step(format!("{error:#}"));
+        }
+        let leader = cluster.leader().await?;
+        // It is the follower that suffers from a cut link.
+        let seat = (seat + u32::from(sickness == Sickness::OneLink && seat == leader)) % size;
+        let pods = cluster
+            .pods()
+            .await?
+            .into_values()
+            .filter(|pod| pod.ip.is_some() && !pod.terminating);
+        let mut peers = Vec::from_iter(pods.filter_map(|pod| pod.seat()).filter(|peer| *peer != seat));
+        anyhow::ensure!(!peers.is_empty(), "the member has no peers");
+        peers.sort_by_key(|peer| *peer != leader);
+        let before = restarts(cluster, seat).await.unwrap_or(u32::MAX);
+        let [begin, end] = sickness.commands(cluster, seat, &peers);
+        self.for_a_while(cluster, &begin, &end, span).await?;
+        tokio::time::sleep(secs(9)).await;
+        if restarts(cluster, seat).await.is_ok_and(|count| count > before) {
+            self.restarted.borrow_mut().push(sickness);
+        }
+        Ok(())
     }
 
     /// A fault that is undone after a while, or else when the run finishes.

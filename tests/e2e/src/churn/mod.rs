@@ -29,6 +29,7 @@ use crate::evidence;
 use crate::judge::Settled;
 use crate::namespace;
 use crate::sampler;
+use crate::sick::{self, Sickness};
 use crate::wait::secs;
 use crate::world::World;
 
@@ -53,7 +54,7 @@ pub(crate) struct Plan {
 impl Plan {
     /// The number of seeds that run at a time.
     fn jobs(&self) -> usize {
-        if self.robustness { 2 } else { self.seeds.len() }
+        if self.robustness { 3 } else { self.seeds.len() }
     }
 }
 
@@ -140,9 +141,18 @@ async fn one(world: &Rc<World>, plan: &Plan, seed: u64) -> Result<bool> {
     Ok(problems.is_empty())
 }
 
+fn manifest(cluster: &Cluster<'_>, schedule: &Schedule) -> serde_json::Value {
+    let mut manifest = cluster.manifest(3);
+    if schedule.has(Sickness::HungDisk) {
+        manifest["spec"]["storage"] = sick::storage();
+    }
+    manifest
+}
+
 async fn churn(cx: &Ctx, schedule: &Schedule, folder: &Path) -> Result<()> {
     let cluster = cx.cluster("demo");
-    let first = cluster.create(3).await?;
+    cx.kubectl.apply(&manifest(&cluster, schedule)).await?;
+    let first = cluster.converged(3, secs(180)).await?;
     let observation = Observation::start(&cluster, schedule.seed).await?;
     let faults = Faults::default();
     let size = play(&cluster, schedule, observation.start, &faults).await?;
@@ -154,7 +164,7 @@ async fn churn(cx: &Ctx, schedule: &Schedule, folder: &Path) -> Result<()> {
 async fn under_robustness(cx: &Ctx, schedule: &Schedule) -> Result<()> {
     let (cluster, change) = (cx.cluster("demo"), robustness::setting(schedule.seed).1);
     cx.note(format!("etcd {}, leaderChange: {change}", cx.version));
-    let mut manifest = cluster.manifest(3);
+    let mut manifest = manifest(&cluster, schedule);
     manifest["spec"]["leaderChange"] = change.into();
     cx.kubectl.apply(&manifest).await?;
     let first = cluster.converged(3, secs(300)).await?;

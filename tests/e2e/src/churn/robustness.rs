@@ -65,6 +65,9 @@ pub(super) async fn strike_leaders<T>(cluster: &Cluster<'_>, faults: &Faults, as
     let mut kills = false;
     loop {
         tokio::time::sleep(secs(12)).await;
+        while faults.is_reserved.get() {
+            tokio::time::sleep(secs(1)).await;
+        }
         let Ok(seat) = cluster.leader().await else { continue };
         let (action, line, count) = match kills {
             true => (

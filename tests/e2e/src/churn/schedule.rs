@@ -7,11 +7,16 @@ use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::cluster::By;
+use crate::sick::Sickness;
 
 /// The sizes that are asked for; 3 most often.
 const SIZES: [u32; 8] = [1, 2, 3, 3, 3, 4, 5, 5];
 /// The number of nodes in the test cluster.
 const NODES: u32 = 3;
+/// The earliest time for a sick member, which leaves a run of one minute to the other actions.
+const FIRST_SICKNESS: Duration = Duration::from_secs(45);
+/// The time that a sickness has to itself, and that the other actions have before the next one.
+const TURN: Duration = Duration::from_secs(20);
 
 /// An action on the cluster. Seats are counted modulo its size.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,6 +42,8 @@ pub(super) enum Action {
     NodeDown(u32, Duration),
     /// A seat's volume is deleted, if the cluster is well.
     LoseVolume(u32),
+    /// A member runs but cannot serve for a while.
+    Sicken(u32, Sickness, Duration),
 }
 
 /// Something that happens at a time.
@@ -65,14 +72,37 @@ impl Schedule {
         let mut random = StdRng::seed_from_u64(seed);
         let mut events = Vec::new();
         let mut at = Duration::from_secs(5);
+        let (mut size, mut due, mut kind) = (3, FIRST_SICKNESS, seed as usize % Sickness::ALL.len());
         while at + Duration::from_secs(15) < length {
-            events.push(Event {
-                at,
-                action: action(&mut random),
-            });
-            at += Duration::from_millis(random.random_range(1_000..14_000));
+            let (action, pause) = if at < due {
+                (
+                    action(&mut random),
+                    Duration::from_millis(random.random_range(1_000..14_000)),
+                )
+            } else if size < 3 {
+                (Action::Scale(3, By::Patch), Duration::from_secs(5))
+            } else {
+                (due, kind) = (at + TURN * 2, (kind + 1) % Sickness::ALL.len());
+                let span = Duration::from_millis(random.random_range(8_000..20_000));
+                (
+                    Action::Sicken(random.random_range(0..60), Sickness::ALL[kind], span),
+                    TURN,
+                )
+            };
+            if let Action::Scale(to, _) = action {
+                size = to;
+            }
+            events.push(Event { at, action });
+            at += pause;
         }
         Self { seed, length, events }
+    }
+
+    /// True if a member gets this sickness.
+    pub(super) fn has(&self, sickness: Sickness) -> bool {
+        self.events
+            .iter()
+            .any(|it| matches!(it.action, Action::Sicken(_, kind, _) if kind == sickness))
     }
 }
 
@@ -111,6 +141,7 @@ impl fmt::Display for Action {
             Self::DeleteOperator => write!(f, "delete the operator's pod"),
             Self::ApiDown(span) => write!(f, "no API server for {} ms", span.as_millis()),
             Self::NodeDown(node, span) => write!(f, "node {node} without power for {} ms", span.as_millis()),
+            Self::Sicken(seat, _, span) => write!(f, "{} {seat} for {} ms", self.kind(), span.as_millis()),
             Self::LoseVolume(seat) => write!(f, "lose the volume of {seat}"),
         }
     }
@@ -133,6 +164,10 @@ impl Action {
             Self::ApiDown(_) => "API server down",
             Self::NodeDown(..) => "node down",
             Self::LoseVolume(_) => "lose volume",
+            Self::Sicken(_, Sickness::CutOff, _) => "cut off",
+            Self::Sicken(_, Sickness::OneLink, _) => "cut one link",
+            Self::Sicken(_, Sickness::Stopped, _) => "hang etcd",
+            Self::Sicken(_, Sickness::HungDisk, _) => "hang disk",
         }
     }
 }
@@ -155,6 +190,14 @@ mod tests {
         let hour = Duration::from_secs(3600);
         assert_eq!(Schedule::new(7, hour), Schedule::new(7, hour));
         assert_ne!(Schedule::new(7, hour).events, Schedule::new(8, hour).events);
+    }
+
+    #[test]
+    fn five_minutes_have_every_sickness() {
+        for seed in 0..100 {
+            let schedule = Schedule::new(seed, Duration::from_secs(300));
+            assert!(Sickness::ALL.iter().all(|it| schedule.has(*it)), "{schedule}");
+        }
     }
 
     #[test]
