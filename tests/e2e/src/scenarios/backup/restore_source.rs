@@ -90,7 +90,10 @@ async fn ambiguous(cx: &Ctx) -> Result<()> {
 
 async fn doubtful(cx: &Ctx) -> Result<()> {
     let (plugin, demo, copy) = (Plugin::new(cx)?, cx.cluster("demo"), cx.cluster("copy"));
-    demo.create(3).await?;
+    demo.apply(3).await?;
+    // An etcd that is restarted while it is cut off serves no snapshot.
+    patch(&demo, &json!({ "sickMemberPolicy": "Report" })).await?;
+    demo.converged(3, secs(180)).await?;
     let cut = cut_off(&demo, 2).await?;
     demo.put_data("while-cut").await?;
     let good = back_up(&demo, "good").await?;

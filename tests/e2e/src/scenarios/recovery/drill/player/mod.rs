@@ -50,7 +50,7 @@ pub(super) struct Player<'a> {
     commands: Vec<Command>,
 }
 
-/// The EtcdCluster with every feature on.
+/// The EtcdCluster with users and automatic healing.
 fn manifest(cluster: &Cluster<'_>) -> Value {
     let declared = [
         users::user(PASSWORD_USER, "Password"),
@@ -58,6 +58,8 @@ fn manifest(cluster: &Cluster<'_>) -> Value {
     ];
     let mut manifest = users::manifest(cluster, 3, &declared);
     manifest["spec"]["healing"] = json!({ "mode": "Automatic", "after": "2m", "interval": "1m" });
+    // The drill reads the revision of a survivor that was cut off, which a restarted etcd would not serve.
+    manifest["spec"]["sickMemberPolicy"] = json!("Report");
     manifest
 }
 
