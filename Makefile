@@ -10,19 +10,21 @@
 #                        faults: also mixed, mixed-3.7, all
 #                        users, space, replay, archive: one of these names (default: each minor version)
 # CASE=name[,name]       faults: only these cases, or all cases of a step (join-added) or an operation (join)
+#                        bench-sick, soak: only these rows or stresses; tests/e2e/README.md lists them
 # TLS=0                  e2e: clusters use plain text; skew: the earlier release's cluster is switched to TLS at the end
 # JOBS=n                 how many run at a time. e2e: scenarios, except those that must run alone; faults: cases; drill: seeds
+#                        bench-sick: clusters (default 6)
 # SEED=n[,n]             churn, robustness, drill, archive, operations: the random seeds, each with its own run
-# MINUTES=n              churn, robustness: the duration
+# MINUTES=n              churn, robustness, soak: the duration
 # STEPS=n                drill: the steps for each seed
-# ROUNDS=n               archive: the rounds of writes, a fault and a restore
+# ROUNDS=n               archive: the rounds of writes, a fault and a restore; bench-sick: the rounds of each row (default 10)
 # CLUSTERS=n PODS=1      bench-operator: the number of clusters, and a pod for each
 # CHANGES=minutes        bench-operator: how long to keep changing sizes at the end
 # SNAPSHOT=file          bench-operator: load the clusters from this file, or write it if it does not exist
 # FAILING=n              bench-operator: the number of clusters that quotas refuse (default 1000; 0 to skip them)
 # LARGE=n                bench-operator: the number of foreign 1 MiB objects with the operator's label
 # PPROF=1                bench-clients: also save CPU profiles of etcd in out/bench-clients/
-# PERCENT=n              bench-backup, bench-history, bench-clients, rollback-times: a smaller trial, with this share of the data and the rounds
+# PERCENT=n              bench-backup, bench-history, bench-clients, rollback-times, soak: a smaller trial, with this share of the data and the rounds
 # BASE=commit            skew: the other release (default: each released commit)
 # PLATFORM=linux/arm64   images: build for another architecture
 # PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
@@ -75,6 +77,8 @@ comma := ,
 e2e_selection = --suite $(SUITE) $(if $(AREA),--area $(AREA)) $(if $(ETCD),--etcd $(ETCD)) \
 	$(if $(filter 0,$(TLS)),--plain) $(subst $(comma), ,$(SCENARIO))
 say = @printf '\n==> %s %s\n' "$$(date +%T)" "$(strip $(1))"
+# These scenarios have their own defaults.
+sick_settings = $(foreach name,CASE JOBS MINUTES ROUNDS,$(if $(filter-out file,$(origin $(name))),MUSTER_SICK_$(name)=$($(name))))
 etcd_minors = $(or $(ETCD),newest-3.5 default newest-3.7)
 
 ##@ Start here
@@ -197,8 +201,9 @@ rust-tests:
 
 .PHONY: go-tests
 go-tests:
-	$(call say,unit: the provisioner of the test cluster)
+	$(call say,unit: the programs of the test cluster)
 	cd tests/testbed/build/provisioner && go vet ./...
+	cd tests/testbed/build/delay && GOOS=linux go vet ./...
 	$(call say,unit: the checker of churn histories)
 	cd tests/churn-check && go test ./...
 	$(call say,unit: the driver of the robustness checker)
@@ -328,6 +333,10 @@ robustness: ## have etcd's robustness checker judge the churn; each seed picks a
 	@go build -C tests/robustness -o ../../out/robustness .
 	@hack/on-bed.sh $(e2e) churn --robustness --minutes $(MINUTES) --seed $(SEED)
 
+.PHONY: soak
+soak: ## check that 20 minutes of overload and outages restart no member (MINUTES= PERCENT= CASE= ETCD=; 36 GB of disk)
+	@$(sick_settings) MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=soak
+
 .PHONY: applications
 applications: ## run Vault, Traefik, SeaweedFS, jetcd, etcd3, etcd3gw, Patroni and a kube-apiserver through each operation (ETCD=; Linux, root)
 	@$(MAKE) e2e SCENARIO=applications
@@ -401,6 +410,12 @@ client_benchmarks := client-throughput,client-operations,client-drain,client-res
 .PHONY: bench-clients
 bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
 	@MUSTER_PPROF=$(PPROF) MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(client_benchmarks))
+
+.PHONY: bench-sick
+bench-sick: ## measure when the clients of a sick member work again, with each sickMemberPolicy (ROUNDS= CASE= JOBS= SCENARIO= ETCD=; 20 minutes)
+	@rm -rf out/bench-sick
+	@$(sick_settings) $(MAKE) e2e JOBS=2 SCENARIO=$(or $(SCENARIO),sick-clients$(if $(CASE),,$(comma)sick-applications))
+	@cat out/bench-sick/*.md
 
 .PHONY: bench-slow-disk
 bench-slow-disk: ## measure leadership transfers and write latency with slow disks, without Kubernetes (ETCD= CASE=; 40 minutes; Linux, root)

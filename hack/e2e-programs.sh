@@ -13,6 +13,7 @@ for program in $programs; do
 	applications) hack/applications.sh install ;;
 	client-load) (cd tests/client-load && go build -o "$ROOT/out/client-load" .) ;;
 	helm) hack/helm.sh >/dev/null ;;
+	jetcd | vault) hack/applications.sh install "$program" ;;
 	patroni) hack/patroni.sh install ;;
 	pinned-etcd) "$TESTBED" etcd-dir pinned >/dev/null ;;
 	prometheus) hack/prometheus.sh prometheus >/dev/null ;;

@@ -88,3 +88,15 @@ func TestTheChangesWriteEachKeyTwiceWithDifferentValues(t *testing.T) {
 	}
 	equal(t, []int{len(names), len(values)}, []int{500, 1000})
 }
+
+func TestAClientResumesOnlyAfterItsLastFailedWrite(t *testing.T) {
+	failed := errors.New("timeout")
+	c := sickClient{renewed: at(8)}
+	c.writes = []*write{wrote(0, 2, failed), wrote(2, 2, nil), wrote(4, 6, failed), wrote(5, 6, nil)}
+	c.events = []time.Time{at(0)}
+	result, _ := c.outcome(at(1), at(7))
+	equal(t, result, outcome{LeaseKept: true})
+	c.events = append(c.events, at(7), at(9), at(10))
+	result, final := c.outcome(at(1), at(11))
+	equal(t, [3]any{*result.Writes, *result.Events, final}, [3]any{6.0, 7.0, true})
+}

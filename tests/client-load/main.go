@@ -1,9 +1,9 @@
-// Command client-load drives etcd with etcd's own Go client, for the scenarios of `make bench-clients` and
-// `make bench-backup`.
+// Command client-load drives etcd with etcd's own Go client, for the scenarios of `make bench-clients`,
+// `make bench-backup`, `make bench-sick` and `make soak`.
 //
-// usage: client-load throughput|steady|archive
+// usage: client-load throughput|steady|archive|sick|flood
 //
-// The first line of the standard input is the plan as JSON: a throughputPlan, a steadyPlan or an archivePlan.
+// The first line of the standard input is the command's plan as JSON, such as a throughputPlan.
 package main
 
 import (
@@ -42,6 +42,18 @@ func run(args []string, input *bufio.Reader) error {
 			return err
 		}
 		return plan.run(input, os.Stdout)
+	case "sick":
+		var plan sickPlan
+		if err := readPlan(input, &plan); err != nil {
+			return err
+		}
+		return plan.run(input, os.Stdout)
+	case "flood":
+		var plan floodPlan
+		if err := readPlan(input, &plan); err != nil {
+			return err
+		}
+		return plan.run(os.Stdout)
 	case "archive":
 		var plan archivePlan
 		if err := readPlan(input, &plan); err != nil {
@@ -49,7 +61,7 @@ func run(args []string, input *bufio.Reader) error {
 		}
 		return plan.run(os.Stdout)
 	}
-	return errors.New("usage: client-load throughput|steady|archive, with the plan on the standard input")
+	return errors.New("usage: client-load throughput|steady|archive|sick|flood, with the plan on the standard input")
 }
 
 func readPlan(input *bufio.Reader, plan any) error {

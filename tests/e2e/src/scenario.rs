@@ -63,14 +63,17 @@ pub(crate) enum Tool {
     Azurite,
     CertManager,
     ClientLoad,
+    Delay,
     FakeGcsServer,
     Helm,
     HelmController,
+    Jetcd,
     KubeRouter,
     Patroni,
     /// The early release of etcd 3.5 that the name `pinned` stands for.
     PinnedEtcd,
     Prometheus,
+    Vault,
     Versitygw,
     Watchmaker,
 }

@@ -82,8 +82,14 @@ hang_disk() {
 	device=$(find_volume "${1:-}") || exit 1
 	mkdir -p "$FAULTS/hung"
 	echo "$1" >"$FAULTS/hung/${device##*/}"
-	on_volume "$device" fsfreeze --freeze
-	[[ -z ${2:-} ]] || { sleep "$2" && thaw_disks "$1"; }
+	if [[ -z ${2:-} ]]; then
+		on_volume "$device" fsfreeze --freeze
+		return
+	fi
+	# On a busy machine, a second mount would lengthen the pause.
+	# shellcheck disable=SC2016 # expands in the inner shell
+	on_volume "$device" bash -c 'fsfreeze --freeze "$1" && sleep "$0" && { fsfreeze --unfreeze "$1" || true; }' "$2"
+	thaw_disks "$1"
 }
 
 # thaw_disks [NAMESPACE/POD] [NODE]: by default, those of all pods on all nodes

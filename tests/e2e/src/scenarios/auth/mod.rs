@@ -14,6 +14,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     applications::api_servers::SCENARIOS,
     applications::patroni::SCENARIOS,
     applications::operations::SCENARIOS,
+    applications::sick_member::SCENARIOS,
     authentication::SCENARIOS,
     provided_passwords::SCENARIOS,
 ];

@@ -6,6 +6,8 @@ mod continuous_backup;
 mod history;
 mod recovery_times;
 mod rollback_times;
+mod sick_clients;
+mod soak;
 
 use crate::scenario::Scenario;
 
@@ -16,4 +18,6 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     rollback_times::SCENARIOS,
     continuous_backup::SCENARIOS,
     history::SCENARIOS,
+    sick_clients::SCENARIOS,
+    soak::SCENARIOS,
 ];

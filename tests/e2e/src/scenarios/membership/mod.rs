@@ -15,6 +15,7 @@ mod pod_restarts;
 mod repeated_scaling;
 mod scale;
 mod scale_under_writes;
+mod sick_member;
 mod stress;
 mod under_kube_apiserver;
 
@@ -32,6 +33,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     leaving::SCENARIOS,
     fallback_agent::SCENARIOS,
     isolated_leader::SCENARIOS,
+    sick_member::SCENARIOS,
     stress::SCENARIOS,
     dns::SCENARIOS,
     pod_addresses::SCENARIOS,

@@ -10,6 +10,8 @@ pub(crate) mod overwrites;
 pub(crate) mod plugin;
 pub(crate) mod replace;
 pub(crate) mod rollback;
+pub(crate) mod sick_member;
+pub(crate) mod sick_rounds;
 pub(crate) mod steps;
 pub(crate) mod tls;
 pub(crate) mod users;

@@ -206,6 +206,7 @@ impl<'a> App<'a> {
                 &format!("X-Vault-Token: {token}"),
             ])
             .arg(format!("http://127.0.0.1:{target}"))
+            .kill_on_drop(true)
             .output()
             .await?;
         ensure!(

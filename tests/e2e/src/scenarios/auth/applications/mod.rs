@@ -4,6 +4,7 @@ pub(crate) mod api_servers;
 mod client;
 pub(crate) mod operations;
 pub(crate) mod patroni;
+pub(crate) mod sick_member;
 
 use std::path::{Path, PathBuf};
 

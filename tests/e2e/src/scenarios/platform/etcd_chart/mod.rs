@@ -43,6 +43,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-faults-password", "the same with a root password and without TLS", long_with_password).needs(&[Tool::Helm]).within(1_200),
     scenario!(Hard, "chart-outages", "the plugin on the chart's cluster, a lost quorum, a deleted namespace, and a crash loop", outages::plain).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Hard, "chart-outages-password", "the same with a root password and without TLS", outages::with_password).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
+    scenario!(Main, "chart-sick-member", "without the operator, a member that is cut off is restarted once, unless sickMemberPolicy is Report", outages::sick_member).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-snapshots-pvc", "snapshots on a PVC: a new release restores the latest one, and another a file from etcdctl", snapshots_on_pvc::run).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-password", "a password is turned on and changed; an empty store; a snapshot with the old password", password::run).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Hard, "chart-flux", "Flux's helm-controller installs, upgrades, remediates a refused upgrade, and uninstalls", flux::run).needs(&[Tool::HelmController]).within(1_200),

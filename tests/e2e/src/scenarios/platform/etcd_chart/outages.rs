@@ -12,6 +12,7 @@ use crate::namespace;
 use crate::scenarios::shared::backups::{SECRET_KEY, authority, secret};
 use crate::scenarios::shared::overwrites::overwrite;
 use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::sick_member::both_policies;
 use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::{secs, until};
 use crate::writer::Writer;
@@ -22,6 +23,12 @@ pub(super) async fn plain(cx: &Ctx) -> Result<()> {
 
 pub(super) async fn with_password(cx: &Ctx) -> Result<()> {
     run(Release::new(cx, &[]).await?.with_password("first-secret")).await
+}
+
+pub(super) async fn sick_member(cx: &Ctx) -> Result<()> {
+    let release = Release::new(cx, &[]).await?;
+    release.helm("install", "etcd.sickMemberPolicy=Report", true).await?;
+    both_policies(&release.cluster, release.helm("upgrade", "", true)).await
 }
 
 async fn run(mut release: Release<'_>) -> Result<()> {
