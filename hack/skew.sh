@@ -5,7 +5,8 @@
 #
 # Each is upgraded from, with clusters that it made. Operator and agents are also mixed, and the operator is rolled back, with
 # each commit that has the present StatefulSet selector. With --plain the clusters of that part have no TLS. A commit with
-# continuous backup also has its timelines, login tokens and revisions upgraded, and one with the etcd chart a release of that.
+# continuous backup also has its timelines, login tokens and revisions upgraded, and one with the etcd chart a release of that,
+# with a password and snapshots if the chart has them.
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
