@@ -42,8 +42,8 @@ async fn two_api_servers(cx: &Ctx) -> Result<()> {
     create(&cluster, &manifest).await?;
     let folder = scratch(cx)?;
     let tenants = [
-        start(&cluster, &folder, "1").await?,
-        start(&cluster, &folder, "2").await?,
+        start(&cluster, &folder, "1", None).await?,
+        start(&cluster, &folder, "2", None).await?,
     ];
 
     cx.step("each API server stores a Secret of the same name, and reads its own");
@@ -63,7 +63,13 @@ async fn two_api_servers(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-pub(super) async fn start(cluster: &Cluster<'_>, folder: &Path, number: &'static str) -> Result<Tenant> {
+/// Starts an API server, by default with the endpoints in its user's Secret.
+pub(super) async fn start(
+    cluster: &Cluster<'_>,
+    folder: &Path,
+    number: &'static str,
+    endpoints: Option<&str>,
+) -> Result<Tenant> {
     let (cx, name) = (cluster.cx, format!("tenant-{number}"));
     cx.step(format!("an API server as {name}"));
     let folder = folder.join(&name);
@@ -72,9 +78,9 @@ pub(super) async fn start(cluster: &Cluster<'_>, folder: &Path, number: &'static
     cx.at_end("an API server", async move {
         bed.call(&["client-api", "--tenant", number, "down"]).await.map(drop)
     });
-    let endpoints = String::from_utf8(files.get("endpoints").context("no endpoints")?.clone())?;
+    let members = String::from_utf8(files.get("endpoints").context("no endpoints")?.clone())?;
     let paths = ["ca.crt", "tls.crt", "tls.key"].map(|file| folder.join(file));
-    let mut command = vec!["client-api", "--tenant", number, "up", &endpoints];
+    let mut command = vec!["client-api", "--tenant", number, "up", endpoints.unwrap_or(&members)];
     command.extend(paths.iter().filter_map(|path| path.to_str()));
     let server = format!("--server={}", cx.world.bed.call(&command).await?);
     let tls = TlsOptions::new()

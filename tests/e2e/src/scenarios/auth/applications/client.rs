@@ -19,6 +19,8 @@ const VAULT: &str = "18200/v1";
 /// An application, by the name of its user.
 pub(super) struct App<'a> {
     pub(super) name: &'static str,
+    /// The API server's endpoints, if not the list of members.
+    pub(super) endpoints: Option<String>,
     cluster: Cluster<'a>,
     folder: PathBuf,
     process: Option<(Child, Lines<BufReader<ChildStdout>>)>,
@@ -53,6 +55,7 @@ impl<'a> App<'a> {
     pub(super) fn new(cluster: &Cluster<'a>, name: &'static str, scratch: &Path) -> Self {
         Self {
             name,
+            endpoints: None,
             cluster: *cluster,
             folder: scratch.join(name),
             process: None,
@@ -73,7 +76,7 @@ impl<'a> App<'a> {
         match self.name {
             "patroni" => drop(patroni::start(&self.cluster, &self.folder, 1)?),
             "tenant-1" => {
-                self.access = api_servers::start(&self.cluster, &self.folder, "1")
+                self.access = api_servers::start(&self.cluster, &self.folder, "1", self.endpoints.as_deref())
                     .await?
                     .server
                     .into()

@@ -10,6 +10,7 @@ use super::client::{App, user};
 use super::{create, scratch};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::go_client::service_url;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::sick_member::during;
 use crate::scenarios::shared::sick_rounds::{POLICIES, conclude, median_and_worst, prepare, publish, setting};
@@ -43,6 +44,7 @@ async fn measure(cx: &Ctx) -> Result<()> {
     let folder = scratch(cx)?;
     let mut apps = APPS.map(|(name, _)| App::new(&cluster, name, &folder));
     for app in &mut apps {
+        app.endpoints = Some(service_url(&cluster));
         app.mount().await?;
         app.start().await?;
     }
