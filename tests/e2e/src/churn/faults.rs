@@ -84,6 +84,8 @@ impl Faults {
                 let result = self.sicken(cluster, seat(number), *size, *sickness, *span).await;
                 self.is_reserved.set(false);
                 result?;
+                // A strike at the leader has waited meanwhile, and agents assist only in a healthy cluster.
+                tokio::time::sleep(secs(3)).await;
             }
             Action::LoseVolume(number) => {
                 // With anything else broken this could be the one fault too many.
@@ -156,7 +158,10 @@ impl Faults {
         let before = restarts(cluster, seat).await.unwrap_or(u32::MAX);
         let [begin, end] = sickness.commands(cluster, seat, &peers);
         self.for_a_while(cluster, &begin, &end, span).await?;
-        tokio::time::sleep(secs(9)).await;
+        tokio::time::sleep(span).await;
+        if let Err(error) = cluster.converged(size, secs(10)).await {
+            cluster.cx.step(format!("{error:#}"));
+        }
         if restarts(cluster, seat).await.is_ok_and(|count| count > before) {
             self.restarted.borrow_mut().push(sickness);
         }
