@@ -108,6 +108,21 @@ impl std::fmt::Debug for Etcd {
     }
 }
 
+/// Drops the connection of a request that is cancelled. Only a request drives a handshake, and one that stays unfinished keeps
+/// that etcd from closing any connection when it stops, for up to 2 min (`serveWG` in grpc-go's `server.go`).
+struct Unfinished<'a> {
+    etcd: &'a Etcd,
+    url: &'a str,
+}
+
+impl Drop for Unfinished<'_> {
+    fn drop(&mut self) {
+        if let Ok(mut clients) = self.etcd.clients.lock() {
+            clients.remove(self.url);
+        }
+    }
+}
+
 /// A member's Status response.
 #[derive(Debug, Clone)]
 pub(crate) struct MemberStatus {
@@ -223,7 +238,9 @@ impl Etcd {
             }
             request(client).await.map_err(|e| failure(&e))
         };
+        let unfinished = Unfinished { etcd: self, url };
         let answer = tokio::time::timeout(deadline, work).await;
+        std::mem::forget(unfinished);
         let kind = match &answer {
             Ok(Ok(_)) => "ok",
             Ok(Err(failure)) => failure.kind(),
@@ -411,5 +428,26 @@ fn failure(error: &etcd_client::Error) -> Failure {
             }
         }
         other => Failure::Unknown(other.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::AsyncReadExt;
+    use tokio::net::TcpListener;
+    use tokio::time::timeout;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_cancelled_request_leaves_no_connection_behind() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let (etcd, url) = (Etcd::default(), format!("http://{}", listener.local_addr().unwrap()));
+        let mut connection = tokio::select! {
+            accepted = listener.accept() => accepted.unwrap().0,
+            result = etcd.status(&url, Duration::from_secs(60)) => panic!("{result:?}"),
+        };
+        let closed = timeout(Duration::from_secs(30), connection.read_to_end(&mut Vec::new())).await;
+        assert!(closed.is_ok(), "the connection stays open");
     }
 }
