@@ -40,14 +40,17 @@ pub(super) async fn run(shared: Arc<Sickness>) {
 }
 
 async fn keep_proving(shared: &Sickness, has_asked: &mut bool) {
-    let mut inquiry = shared.inquiry.subscribe();
+    let (mut inquiry, mut was_relayed) = (shared.inquiry.subscribe(), false);
     loop {
         let identity = shared.role.borrow().identity;
         if let Some(own) = identity {
+            // The peers have just failed to give one, and a restart is waiting.
+            let hurries = was_relayed && *inquiry.borrow() == Inquiry::Urgent;
             let proof = tokio::select! {
                 proof = from_peers(shared, own) => proof,
-                proof = through_api_server(&shared.ctx, own, has_asked) => proof,
+                proof = through_api_server(&shared.ctx, own, hurries, has_asked) => proof,
             };
+            was_relayed = proof.is_relayed;
             tracing::debug!(?proof, "a quorum of the other voters serves");
             shared.signs.send_modify(|it| it.proof = Some(proof));
             let renewal = shared.ctx.until(proof.asked_at.after(PROOF_LIFETIME / 2));
@@ -67,7 +70,11 @@ async fn from_peers(Sickness { ctx, role, signs, .. }: &Sickness, own: Identity)
             signs.send_modify(|it| it.other_restarts = restarts.into_iter().flatten().collect());
         };
         if let (Some(others), ()) = tokio::join!(witnesses::hear(ctx, own, &pods, Vec::new()), note_restarts) {
-            return Proof { asked_at, others };
+            return Proof {
+                asked_at,
+                others,
+                is_relayed: false,
+            };
         }
         sleep(backoff(ctx.now().since(began))).await;
     }
@@ -89,8 +96,10 @@ async fn last_restart(ctx: &Context, own: Identity, pod: &PeerAddress) -> Option
 }
 
 /// Writes one question, and waits for its answer. Without a quorum, none comes.
-async fn through_api_server(ctx: &Context, own: Identity, has_asked: &mut bool) -> Proof {
-    sleep(HEAD_START).await;
+async fn through_api_server(ctx: &Context, own: Identity, hurries: bool, has_asked: &mut bool) -> Proof {
+    if !hurries {
+        sleep(HEAD_START).await;
+    }
     let (question, asked_at) = (QuorumCheck::of(own), ctx.now());
     loop {
         if let Ok(Ok(checks)) = timeout(API_TIMEOUT, ctx.api.quorum_checks()).await {
@@ -99,6 +108,7 @@ async fn through_api_server(ctx: &Context, own: Identity, has_asked: &mut bool) 
                     return Proof {
                         asked_at,
                         others: Others::Serve,
+                        is_relayed: true,
                     };
                 }
                 Some(check) if *check == question => {}

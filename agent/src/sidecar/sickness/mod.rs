@@ -84,8 +84,15 @@ impl Sickness {
     /// Passes on what the loop has observed.
     pub(crate) fn update(&self, view: &MemberView<'_>) {
         let is_enabled = self.ctx.workload.sick_member_policy() == SickMemberPolicy::Restart;
+        let was_starting = !self.signs.borrow().has_started;
         self.signs
             .send_modify(|signs| signs.note(view.observed, is_enabled, view.now));
+        if was_starting && self.signs.borrow().has_started {
+            // The loop publishes the member's return before the next verdict.
+            let is_over = |it: &mut Finding| matches!(it, Finding::Alone { .. });
+            self.outcome
+                .send_if_modified(|it| it.finding.take_if(is_over).is_some());
+        }
         let voters = view.observed.local_list.iter().flat_map(|list| list.voters());
         let role = Role {
             identity: view.observed.disk.wal,

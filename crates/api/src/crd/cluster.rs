@@ -22,8 +22,8 @@ use crate::crd::leader_change::LeaderChange;
 use crate::crd::logs::{LogFormat, LogLevel};
 use crate::crd::network::Network;
 use crate::crd::rules;
-use crate::crd::sizes::MAX_SIZE;
 use crate::crd::sick_member::SickMemberPolicy;
+use crate::crd::sizes::MAX_SIZE;
 use crate::crd::slow_disk::SlowDiskPolicy;
 use crate::crd::status::EtcdClusterStatus;
 use crate::crd::template::{

@@ -27,10 +27,13 @@ pub use signs::{Counters, DiskProbe, Proof, Signs, Vitals};
 pub use witnesses::{Others, Witness, others};
 
 use crate::timing::{
-    FIRST_RESTART_PAUSE, FRESHNESS, LONGEST_CONFIRMATION, LONGEST_RESTART_PAUSE, TIME_TO_CONFIRM_SICKNESS,
-    TIME_TO_PASS_LOAD, TIME_TO_SUSPECT, TIME_TO_WITHDRAW,
+    ELECTION_TIME, FIRST_RESTART_PAUSE, FRESHNESS, LONGEST_CONFIRMATION, LONGEST_RESTART_PAUSE,
+    TIME_TO_CONFIRM_SICKNESS, TIME_TO_PASS_LOAD, TIME_TO_SUSPECT, TIME_TO_WITHDRAW,
 };
 use crate::types::{MemberId, Time};
+
+/// How old the last proof may get while the next is under way. It can be almost stale when it arrives, and the next can take as long.
+const PROOF_GAP: Duration = FRESHNESS.saturating_mul(2);
 
 /// What the agent does about its member now.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -168,9 +171,13 @@ impl Incident {
         }
         // Clients that retry keep an etcd runnable, but more CPU would give it neither a leader nor a disk.
         let has_cause = counters.is_some_and(|it| !it.has_leader) || signs.disk.pending_for(now) >= TIME_TO_SUSPECT;
-        self.is_idle = vitals
-            .and_then(|it| it.is_runnable)
-            .is_some_and(|is_runnable| !is_runnable || has_cause);
+        // This needs no response from the pod, which may be slow on a busy node.
+        let is_relayed = self.proof(signs, PROOF_GAP, now).is_some_and(|it| it.is_relayed);
+        let is_cut_off = is_relayed && signs.leaderless_since.is_some();
+        self.is_idle = is_cut_off
+            || vitals
+                .and_then(|it| it.is_runnable)
+                .is_some_and(|is_runnable| !is_runnable || has_cause);
         if self.proof(signs, FRESHNESS, now).is_some() {
             self.shared_for.get_or_insert(now.since(self.stuck_since));
         }
@@ -189,8 +196,7 @@ impl Incident {
 
     fn step(&mut self, signs: &Signs, now: Time) -> Option<Step> {
         let is_due = now.since(self.stuck_since) >= TIME_TO_WITHDRAW;
-        // A proof can be almost stale when it arrives, and the next one can take as long.
-        if !is_due || self.proof(signs, 2 * FRESHNESS, now).is_none() {
+        if !is_due || self.proof(signs, PROOF_GAP, now).is_none() {
             self.withdrawn_at = None;
             return None;
         }
@@ -199,8 +205,9 @@ impl Incident {
             self.withdrawn_at = Some(now);
             return Some(Step::Withdraw);
         };
-        // Members do not all recover at the same moment from an outage, or from an entry that takes long to apply.
-        let confirmation = (self.shared_for? / 2).clamp(TIME_TO_CONFIRM_SICKNESS, LONGEST_CONFIRMATION);
+        // Members do not all recover at the same moment. After a partition, TCP's backoff can last almost as long again.
+        let outage = self.shared_for?.saturating_sub(ELECTION_TIME);
+        let confirmation = outage.clamp(TIME_TO_CONFIRM_SICKNESS, LONGEST_CONFIRMATION);
         if now.since(withdrawn_at) < confirmation || proof.asked_at < withdrawn_at {
             return None;
         }

@@ -72,6 +72,8 @@ pub struct Proof {
     pub asked_at: Time,
     /// The answer.
     pub others: Others,
+    /// Whether it came through the API server, because the peers gave none.
+    pub is_relayed: bool,
 }
 
 impl DiskProbe {

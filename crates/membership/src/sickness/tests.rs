@@ -33,6 +33,7 @@ fn stuck(millis: u64) -> Signs {
         proof: Some(Proof {
             asked_at: at(millis),
             others: Others::Serve,
+            is_relayed: false,
         }),
         ..Signs::default()
     }
@@ -84,6 +85,18 @@ fn a_busy_cpu_does_not_excuse_a_member_without_a_leader_or_a_disk() {
     assert_eq!(cut_off[1..], [(5_000, KILL)]);
     let hung = steps(|signs, _| (vitals(signs).is_runnable, signs.disk.pending_since) = (Some(true), Some(at(1_000))));
     assert_eq!(hung[1..], [(5_000, Step::Restart { disk_hangs: true })]);
+}
+
+#[test]
+fn a_member_without_a_leader_and_without_peers_needs_no_examination() {
+    let unexamined = |is_relayed, leaderless_since| {
+        restarts(|signs, _| {
+            (signs.vitals, signs.leaderless_since) = (None, leaderless_since);
+            signs.proof.as_mut().unwrap().is_relayed = is_relayed;
+        })
+    };
+    assert_eq!(unexamined(true, Some(at(0))), [5_000]);
+    assert!(unexamined(false, Some(at(0))).is_empty() && unexamined(true, None).is_empty());
 }
 
 #[test]
@@ -150,7 +163,7 @@ fn a_member_gets_time_to_follow_the_others_out_of_a_shared_outage() {
     let back_at = |back: u64| restarts(|signs, millis| signs.proof = signs.proof.filter(|_| millis >= back));
     assert_eq!(
         [back_at(4_000), back_at(20_000), back_at(600_000)],
-        [[6_000], [30_000], [630_000]]
+        [[6_000], [35_000], [630_000]]
     );
 }
 
