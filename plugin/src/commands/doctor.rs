@@ -1,7 +1,6 @@
 //! `doctor`: checks a cluster for known problems. The exit code reflects the worst finding.
 
 mod checks;
-mod disks;
 mod services;
 mod suggestions;
 mod zones;

@@ -1,11 +1,13 @@
 //! The checks of `doctor`. Each is a pure function that detects one problem.
 
+mod disks;
+
 use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
 use serde::Serialize;
 
-use super::disks::{faulty_disks, slow_disks};
+use self::disks::{faulty_disks, slow_disks};
 use crate::alarm::{CORRUPT, NOSPACE, corrupt, raised};
 use crate::etcd::Figures;
 use crate::failure_modes::{Subject, about, reason};
@@ -65,7 +67,7 @@ impl Diagnosis {
         }
     }
 
-    pub(super) fn warning(sentence: impl Into<String>, advice: impl Into<String>) -> Self {
+    fn warning(sentence: impl Into<String>, advice: impl Into<String>) -> Self {
         Self {
             severity: Severity::Warning,
             ..Self::problem(sentence, advice)

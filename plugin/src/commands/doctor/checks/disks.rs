@@ -3,7 +3,7 @@
 use muster_api::crd::conditions::SLOW_DISK;
 use muster_api::crd::slow_disk;
 
-use super::checks::{Diagnosis, Examined};
+use super::{Diagnosis, Examined};
 use crate::failure_modes::{Subject, about};
 
 /// Reports hung and failing disks. The conditions name them too, but their reasons have no advice for a disk.
