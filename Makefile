@@ -9,7 +9,7 @@
 # ETCD=version           e2e: default (what users get), newest-3.5, newest-3.6, newest-3.7, pinned (an early 3.5), or a version
 #                        faults: also mixed, mixed-3.7, all
 #                        users, space, replay, archive: one of these names (default: each minor version)
-# CASE=name[,name]       faults: only these cases, or all cases of a step (join-added) or an operation (join)
+# CASE=name[,name]       faults: only these cases, or all cases of a step (join-added), an operation (join) or a fault (power-loss)
 #                        bench-sick, soak: only these rows or stresses; tests/e2e/README.md lists them
 # TLS=0                  e2e: clusters use plain text; skew: the earlier release's cluster is switched to TLS at the end
 # JOBS=n                 how many run at a time. e2e: scenarios, except those that must run alone; faults: cases; drill: seeds
@@ -301,8 +301,8 @@ faults: ## inject every fault at every step, with real agents and etcd but no Ku
 	$(if $(CASE),,@target/debug/muster-faults defragmentation --interrupted)
 
 .PHONY: faults-quick
-faults-quick: ## run a sample of the fault cases that includes each fault
-	$(call say,faults: each fault)
+faults-quick: ## run a sample of the fault cases
+	$(call say,faults: a sample)
 	@$(call program,muster-agent muster-launcher muster-faults)
 	@target/debug/muster-faults run --jobs $(FAULT_JOBS) --quick $(if $(ETCD),--etcd $(ETCD))
 
@@ -412,9 +412,9 @@ bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulS
 	@MUSTER_PPROF=$(PPROF) MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(client_benchmarks))
 
 .PHONY: bench-sick
-bench-sick: ## measure when the clients of a sick member work again, with each sickMemberPolicy (ROUNDS= CASE= JOBS= SCENARIO= ETCD=; 20 minutes)
+bench-sick: ## measure when the clients of a sick member work again, with each sickMemberPolicy (ROUNDS= CASE= JOBS= SCENARIO= ETCD=; 30 minutes)
 	@rm -rf out/bench-sick
-	@$(sick_settings) $(MAKE) e2e JOBS=2 SCENARIO=$(or $(SCENARIO),sick-clients$(if $(CASE),,$(comma)sick-applications))
+	@$(sick_settings) $(MAKE) e2e JOBS=1 SCENARIO=$(or $(SCENARIO),sick-clients$(if $(CASE),,$(comma)sick-applications))
 	@cat out/bench-sick/*.md
 
 .PHONY: bench-slow-disk

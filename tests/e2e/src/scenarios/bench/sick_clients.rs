@@ -25,17 +25,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 .within(7200)
 .needs(&[Tool::ClientLoad])];
 
-/// A title, the fault of seat 0, and the seat that leads.
-type Row = (&'static str, Sickness, u32);
+/// A title, and the fault of seat 0.
+type Row = (&'static str, Sickness);
 
-const ROWS: [(&str, Row); 7] = [
-    ("follower-cut", ("A follower is cut off", Sickness::CutOff, 1)),
-    ("leader-cut", ("The leader is cut off", Sickness::CutOff, 0)),
-    ("link", ("A follower's link to the leader is cut", Sickness::OneLink, 1)),
-    ("follower-stop", ("A follower's etcd hangs", Sickness::Stopped, 1)),
-    ("leader-stop", ("The leader's etcd hangs", Sickness::Stopped, 0)),
-    ("follower-disk", ("A follower's disk hangs", Sickness::HungDisk, 1)),
-    ("leader-disk", ("The leader's disk hangs", Sickness::HungDisk, 0)),
+const ROWS: [(&str, Row); 4] = [
+    ("cut", ("A member is cut off", Sickness::CutOff)),
+    ("link", ("A follower's link to the leader is cut", Sickness::OneLink)),
+    ("stop", ("etcd hangs", Sickness::Stopped)),
+    ("disk", ("A disk hangs", Sickness::HungDisk)),
 ];
 const HEADER: &str =
     "| Fault | Policy | Endpoints | Writes resume (median / worst) | Events resume | Leases kept | Restarts |";
@@ -72,8 +69,9 @@ async fn measure(cx: &Ctx) -> Result<()> {
             .into_iter()
             .flat_map(|row| POLICIES.map(|policy| (row, policy))),
     );
-    let queue = cases.repeat(setting("ROUNDS", 10)? as usize);
-    let clusters = (0..setting("JOBS", 6)?)
+    let queue = (0..setting("ROUNDS", 10)?).flat_map(|number| cases.iter().map(move |case| (*case, number)));
+    let queue = Vec::from_iter(queue);
+    let clusters = (0..setting("JOBS", 4)?)
         .take(queue.len())
         .map(|number| create(cx, number));
     let clusters = try_join_all(clusters).await?;
@@ -82,8 +80,8 @@ async fn measure(cx: &Ctx) -> Result<()> {
     let next = || queue.borrow_mut().pop();
     // If a cluster fails, the others finish the table.
     let results = join_all(clusters.iter().map(async |cluster| {
-        while let Some(case) = next() {
-            let round = play(cluster, case)
+        while let Some((case, number)) = next() {
+            let round = play(cluster, case, number)
                 .await
                 .with_context(|| format!("{}: {case:?}", cluster.name()));
             cx.step(format!("{}: {round:?}", cluster.name()));
@@ -100,7 +98,12 @@ async fn measure(cx: &Ctx) -> Result<()> {
 
 async fn create(cx: &Ctx, number: u32) -> Result<Cluster<'_>> {
     let cluster = cx.cluster(&format!("demo{number}")).with_tls();
-    let mut manifest = manifest(&cluster, 3);
+    // etcd closes its connections in another way if HTTP has a port of its own.
+    let mut manifest = if number.is_multiple_of(2) {
+        cluster.manifest(3)
+    } else {
+        manifest(&cluster, 3)
+    };
     manifest["spec"]["storage"] = sick::storage();
     cx.kubectl.apply(&manifest).await?;
     cx.fault_at_end(&format!("thaw-disk {}", cluster.path(0)));
@@ -108,8 +111,9 @@ async fn create(cx: &Ctx, number: u32) -> Result<Cluster<'_>> {
     Ok(cluster)
 }
 
-async fn play(cluster: &Cluster<'_>, case: (Row, &'static str)) -> Result<Round> {
-    let ((_, sickness, leader), policy) = case;
+async fn play(cluster: &Cluster<'_>, case: (Row, &'static str), number: u32) -> Result<Round> {
+    let ((_, sickness), policy) = case;
+    let leader = if sickness == Sickness::OneLink { 1 } else { number % 2 };
     prepare(cluster, policy, leader).await?;
     let (ttl, window) = times(sickness);
     let plan = json!({
@@ -137,7 +141,7 @@ async fn play(cluster: &Cluster<'_>, case: (Row, &'static str)) -> Result<Round>
 }
 
 fn lines(case: (Row, &str), rounds: &[Round]) -> [String; 2] {
-    let ((title, sickness, _), policy) = case;
+    let ((title, sickness), policy) = case;
     let rounds = Vec::from_iter(rounds.iter().filter(|round| round.case == case));
     let (count, window) = (rounds.len(), times(sickness).1);
     let restarts: u32 = rounds.iter().map(|round| round.restarts).sum();
