@@ -28,7 +28,7 @@ pub use witnesses::{Others, Witness, others};
 
 use crate::timing::{
     ELECTION_TIME, FIRST_RESTART_PAUSE, FRESHNESS, LONGEST_CONFIRMATION, LONGEST_RESTART_PAUSE,
-    TIME_TO_CONFIRM_SICKNESS, TIME_TO_PASS_LOAD, TIME_TO_SUSPECT, TIME_TO_WITHDRAW,
+    TIME_TO_CONFIRM_SICKNESS, TIME_TO_PASS_LOAD, TIME_TO_STALL, TIME_TO_SUSPECT, TIME_TO_WITHDRAW,
 };
 use crate::types::{MemberId, Time};
 
@@ -183,6 +183,8 @@ impl Incident {
         }
         self.is_inherited |=
             (signs.other_restarts.iter()).any(|at| (*at..at.after(TIME_TO_PASS_LOAD)).contains(&self.since));
+        // No load explains these two.
+        self.is_inherited &= !is_cut_off && signs.disk.pending_for(now) < TIME_TO_STALL;
     }
 
     fn is_curable(&self) -> bool {

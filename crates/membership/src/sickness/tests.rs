@@ -151,6 +151,22 @@ fn an_unrelated_restart_of_another_member_holds_nothing_up() {
 }
 
 #[test]
+fn another_members_clients_explain_neither_a_partition_nor_a_disk_that_stays_hung() {
+    let after_another = |fault: fn(&mut Signs)| {
+        restarts(|signs, _| {
+            signs.other_restarts = vec![Time(START - 3_000)];
+            fault(signs);
+        })
+    };
+    assert_eq!(after_another(|signs| signs.disk.pending_since = Some(at(0))), [12_000]);
+    let cut_off = after_another(|signs| {
+        signs.leaderless_since = Some(at(0));
+        signs.proof.as_mut().unwrap().is_relayed = true;
+    });
+    assert_eq!(cut_off, [5_000]);
+}
+
+#[test]
 fn proofs_through_a_slow_api_server_suffice_but_a_long_gap_starts_the_confirmation_over() {
     let late = |period: u64| {
         restarts(|signs, millis| signs.proof = stuck(millis.saturating_sub(4_000) / period * period).proof)

@@ -30,7 +30,7 @@ pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
 /// The user and the title of each application.
 const APPS: [(&str, &str); 3] = [("jetcd", "jetcd"), ("vault", "Vault"), ("tenant-1", "kube-apiserver")];
 /// The longest duration of the fault, in seconds.
-const WINDOW: u64 = 30;
+const WINDOW: u64 = 20;
 const HEADER: &str = "| Application whose member is cut off | Policy | Requests resume (median / worst) | Rounds |";
 
 async fn measure(cx: &Ctx) -> Result<()> {
