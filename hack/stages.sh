@@ -42,7 +42,7 @@ stop_stages() {
 print_failures() {
 	local name
 	awk -F '\t' '$4 == "FAILED" { print $3 }' "$RESULTS/stages.tsv" | while read -r name; do
-		grep -E '\bFAIL|^error' "$RESULTS/$name.log" | tail -n 5 | cut -c1-300 | sed "s/^/$name: /"
+		grep -E '\bFAIL|^error|^✗' "$RESULTS/$name.log" | tail -n 5 | cut -c1-300 | sed "s/^/$name: /"
 	done
 }
 

@@ -239,7 +239,8 @@ impl Etcd {
             request(client).await.map_err(|e| failure(&e))
         };
         let unfinished = Unfinished { etcd: self, url };
-        let answer = tokio::time::timeout(deadline, work).await;
+        // The future is large, and each caller's future would otherwise contain it.
+        let answer = tokio::time::timeout(deadline, Box::pin(work)).await;
         std::mem::forget(unfinished);
         let kind = match &answer {
             Ok(Ok(_)) => "ok",

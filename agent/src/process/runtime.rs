@@ -2,12 +2,18 @@
 
 use std::io;
 
+/// The stack of a main thread. The sidecar's loop runs on another thread, and unoptimized futures can outgrow the usual 2 MiB.
+const STACK_BYTES: usize = 8 << 20;
+
 /// Runs `work` to completion. It is spawned as a task, because waking the future of `block_on` costs a system call each
 /// time.
 ///
 /// # Errors
 /// The runtime cannot be created, or `work` panicked.
 pub(crate) fn run<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> io::Result<T> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .thread_stack_size(STACK_BYTES)
+        .enable_all()
+        .build()?;
     Ok(runtime.block_on(runtime.spawn(work))?)
 }

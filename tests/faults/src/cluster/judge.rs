@@ -182,7 +182,7 @@ pub(crate) fn check_history(cluster: &Cluster, seen: &Seen, allowed: &BTreeSet<u
 /// The last line of an etcd 3.5 that was asked for its status right after it was removed.
 const REMOVED: &str = "panic: failed to find local ID in cluster members";
 
-/// Programs that panicked, apart from the etcd of a seat whose database was `damaged`.
+/// Programs that panicked or aborted, apart from the etcd of a seat whose database was `damaged`.
 pub(crate) fn panics(cluster: &Cluster, damaged: Option<u32>) -> Vec<String> {
     let logs = std::fs::read_dir(&cluster.folder).into_iter().flatten().flatten();
     logs.filter(|entry| entry.path().extension().is_some_and(|ending| ending == "log"))
@@ -192,9 +192,9 @@ pub(crate) fn panics(cluster: &Cluster, damaged: Option<u32>) -> Vec<String> {
             let name = entry.file_name().to_string_lossy().into_owned();
             let may_panic = damaged.is_some_and(|seat| name.starts_with(&format!("{CLUSTER}-{seat}.")));
             let of_etcd = |line: &str| !may_panic && line.starts_with("panic: ") && line != REMOVED;
-            let line = text
-                .lines()
-                .find(|line| line.contains("panicked at") || of_etcd(line))?;
+            let line = text.lines().find(|line| {
+                line.contains("panicked at") || line.starts_with("fatal runtime error") || of_etcd(line)
+            })?;
             Some(format!("{name}: {line}"))
         })
         .collect()
