@@ -22,6 +22,16 @@ const API_TIMEOUT: Duration = Duration::from_secs(2);
 const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
 /// The interval between proofs that a restart depends on.
 const URGENT_INTERVAL: Duration = Duration::from_millis(250);
+/// The minimum interval between lists of the EndpointSlices.
+const LIST_INTERVAL: Duration = Duration::from_secs(2);
+
+/// What one inquiry keeps between its rounds, so that it adds little to an overload.
+#[derive(Default)]
+struct Peers {
+    pods: Vec<PeerAddress>,
+    listed_at: Option<Time>,
+    connections: ConnectionPool,
+}
 
 /// Gets proofs while the rule asks for them, and removes its question afterwards.
 pub(super) async fn run(shared: Arc<Sickness>) {
@@ -41,13 +51,14 @@ pub(super) async fn run(shared: Arc<Sickness>) {
 
 async fn keep_proving(shared: &Sickness, has_asked: &mut bool) {
     let (mut inquiry, mut was_relayed) = (shared.inquiry.subscribe(), false);
+    let mut peers = Peers::default();
     loop {
         let identity = shared.role.borrow().identity;
         if let Some(own) = identity {
             // The peers have just failed to give one, and a restart is waiting.
             let hurries = was_relayed && *inquiry.borrow() == Inquiry::Urgent;
             let proof = tokio::select! {
-                proof = from_peers(shared, own) => proof,
+                proof = from_peers(shared, &mut peers, own) => proof,
                 proof = through_api_server(&shared.ctx, own, hurries, has_asked) => proof,
             };
             was_relayed = proof.is_relayed;
@@ -60,16 +71,19 @@ async fn keep_proving(shared: &Sickness, has_asked: &mut bool) {
     }
 }
 
-async fn from_peers(Sickness { ctx, role, signs, .. }: &Sickness, own: Identity) -> Proof {
+async fn from_peers(Sickness { ctx, role, signs, .. }: &Sickness, peers: &mut Peers, own: Identity) -> Proof {
     let began = ctx.now();
     loop {
-        let seats = role.borrow().others.clone();
-        let (pods, asked_at) = (witnesses::addresses(ctx, &seats).await, ctx.now());
+        if peers.listed_at.is_none_or(|at| ctx.now().since(at) >= LIST_INTERVAL) {
+            let seats = role.borrow().others.clone();
+            (peers.pods, peers.listed_at) = (witnesses::addresses(ctx, &seats).await, Some(ctx.now()));
+        }
+        let (Peers { pods, connections, .. }, asked_at) = (&*peers, ctx.now());
         let note_restarts = async {
-            let restarts = join_all(pods.iter().map(|pod| last_restart(ctx, own, pod))).await;
+            let restarts = join_all(pods.iter().map(|pod| last_restart(ctx, connections, own, pod))).await;
             signs.send_modify(|it| it.other_restarts = restarts.into_iter().flatten().collect());
         };
-        if let (Some(others), ()) = tokio::join!(witnesses::hear(ctx, own, &pods, Vec::new()), note_restarts) {
+        if let (Some(others), ()) = tokio::join!(witnesses::hear(ctx, own, pods, Vec::new()), note_restarts) {
             return Proof {
                 asked_at,
                 others,
@@ -81,8 +95,8 @@ async fn from_peers(Sickness { ctx, role, signs, .. }: &Sickness, own: Identity)
 }
 
 /// When the agent in this pod last restarted its member.
-async fn last_restart(ctx: &Context, own: Identity, pod: &PeerAddress) -> Option<Time> {
-    let report = read_report(&ConnectionPool::default(), &ctx.config, &pod.host, REPORT_TIMEOUT)
+async fn last_restart(ctx: &Context, connections: &ConnectionPool, own: Identity, pod: &PeerAddress) -> Option<Time> {
+    let report = read_report(connections, &ctx.config, &pod.host, REPORT_TIMEOUT)
         .await
         .ok()?;
     let is_ours = report.cluster_id?.0 == own.cluster.0;

@@ -33,7 +33,7 @@ pub(super) async fn serves(connections: &ConnectionPool, address: &str, within: 
     let response = connections
         .get(&plain, address, "/readyz/linearizable_read", within)
         .await;
-    // The first releases with `/readyz` lack this check and respond with 404, which is no sign of a fault.
+    // Every supported release has this check. The 404 of another one is no sign of a fault.
     response.is_ok_and(|response| !response.status().is_server_error())
 }
 
