@@ -15,8 +15,8 @@
 //! - `upgrade_check`: the etcd chart's Helm hook, which runs in a pod of its own.
 //!
 //! They share the others. `etcd`, `kubernetes`, `net` and `volume` do the I/O, and `socket` connects the pod's
-//! containers. `pod` reads the pod's settings, `process` has the runtime and the log, and `wording` fits messages to
-//! their reader.
+//! containers. `pod` reads the pod's settings, `process` has the runtime and the log, and `wording` fits advice to
+//! its reader.
 //!
 //! `muster-launcher` is copied into each pod, so it must stay small. The linker leaves out what the launcher and the
 //! hook do not use.

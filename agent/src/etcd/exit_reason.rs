@@ -1,7 +1,9 @@
 //! Extracts from etcd's stderr why it exited, as a clause for a status message.
 
+use muster_api::reasons::cure::Setting;
 use serde::Deserialize;
 
+use crate::wording::name_of;
 use crate::wording::one_line::one_line;
 
 /// A line of etcd's log.
@@ -18,14 +20,12 @@ struct LogLine {
 /// (etcd `etcdmain/etcd.go`, 3.5 and 3.6).
 const LEVELS: [&str; 4] = ["fatal", "panic", "error", "warn"];
 
-/// Tells the user where to fix an invalid option.
-const OPTIONS: &str = "(see spec.etcdOptions)";
-
 /// Returns the cause, given the first line and the last lines on stderr. `None` if they do not show it.
 pub(crate) fn exit_reason(first: Option<&str>, last: &[String]) -> Option<String> {
+    let options = name_of(Setting::EtcdOptions);
     // For an invalid flag, etcd prints the error first and then its full usage text.
     if let Some(first) = first.filter(|line| is_flag_error(line)) {
-        return Some(clause(&format!("{first} {OPTIONS}")));
+        return Some(clause(&format!("{first} (see {options})")));
     }
     let lines: Vec<LogLine> = last.iter().filter_map(|line| serde_json::from_str(line).ok()).collect();
     let of_level = |level: &&str| {
@@ -37,7 +37,7 @@ pub(crate) fn exit_reason(first: Option<&str>, last: &[String]) -> Option<String
     if let Some(line) = LEVELS.iter().find_map(of_level) {
         let message = if line.error.is_empty() { &line.msg } else { &line.error };
         return Some(match line.msg.as_str() {
-            "failed to verify flags" => clause(&format!("{message} {OPTIONS}")),
+            "failed to verify flags" => clause(&format!("{message} (see {options})")),
             _ => clause(message),
         });
     }

@@ -20,6 +20,7 @@ use muster_api::protocol::declared_users;
 use muster_api::protocol::rollback::record as rollback;
 use muster_api::protocol::transport::PeerListener;
 use muster_api::protocol::workload::{self, AuthWish, wanted_seats};
+use muster_api::reasons::cure::Installer;
 use muster_api::values::version::MinorVersion;
 use muster_membership::{ClusterId, Order, Published, Wanted, Workload};
 use tokio::sync::watch;
@@ -42,7 +43,7 @@ pub(crate) struct WorkloadReader {
     cluster: watch::Sender<Option<String>>,
     /// The EtcdCluster, or else the StatefulSet.
     subject: watch::Sender<Option<ObjectReference>>,
-    is_of_chart: watch::Sender<bool>,
+    installer: watch::Sender<Installer>,
     leader_change: watch::Sender<LeaderChange>,
     replicas: watch::Sender<Option<u32>>,
     question: watch::Sender<Option<String>>,
@@ -69,7 +70,7 @@ impl WorkloadReader {
             cluster: watch::Sender::new(None),
             subject: watch::Sender::new(None),
             leader_change: watch::Sender::default(),
-            is_of_chart: watch::Sender::new(false),
+            installer: watch::Sender::new(Installer::Operator),
             replicas: watch::Sender::new(None),
             question: watch::Sender::new(None),
             peer_listener: watch::Sender::new(None),
@@ -95,7 +96,11 @@ impl WorkloadReader {
 
     /// Whether the etcd chart runs this cluster.
     pub(crate) fn is_of_chart(&self) -> bool {
-        *self.is_of_chart.borrow()
+        self.installer() == Installer::Chart
+    }
+
+    pub(crate) fn installer(&self) -> Installer {
+        *self.installer.borrow()
     }
 
     pub(crate) fn leader_change(&self) -> LeaderChange {
@@ -266,8 +271,11 @@ impl WorkloadReader {
 
     fn note(&self, set: &SeatSet) {
         let name = cluster_of(set).map(|o| o.name.clone());
-        self.is_of_chart.send_replace(is_of_chart(set));
-        crate::wording::set_chart(self.is_of_chart());
+        self.installer.send_replace(match name {
+            Some(_) => Installer::Operator,
+            None if is_of_chart(set) => Installer::Chart,
+            None => Installer::Manifest,
+        });
         self.cluster
             .send_if_modified(|known| std::mem::replace(known, name.clone()) != name);
         self.replicas.send_replace(Some(workload::replicas(set)));

@@ -9,8 +9,6 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{fmt, registry};
 
-use crate::wording;
-
 /// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum LogFormat {
@@ -23,28 +21,11 @@ pub(crate) enum LogFormat {
 /// Installs the global subscriber. `filter` is a level or a list of directives, such as `info,muster_agent=debug`. An
 /// empty or invalid filter means `info`.
 pub(crate) fn install(filter: &str, format: LogFormat) {
-    let lines = fmt::layer()
-        .with_ansi(false)
-        .with_target(false)
-        .with_writer(|| FittedStderr);
+    let lines = fmt::layer().with_ansi(false).with_target(false).with_writer(io::stderr);
     let registry = registry().with(levels(filter));
     match format {
         LogFormat::Text => registry.with(lines).init(),
         LogFormat::Json => registry.with(lines.json().flatten_event(true)).init(),
-    }
-}
-
-/// Standard error, with each line in the user's [terms](wording). The subscriber writes whole lines.
-struct FittedStderr;
-
-impl io::Write for FittedStderr {
-    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let fitted = wording::fitted(String::from_utf8_lossy(line).into_owned());
-        io::stderr().write_all(fitted.as_bytes()).map(|()| line.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        io::stderr().flush()
     }
 }
 

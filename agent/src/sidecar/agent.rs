@@ -16,6 +16,7 @@ use super::observe::Observer;
 use super::report::Reporter;
 use super::sickness::Sickness;
 use crate::socket::server::LeaveRequest;
+use crate::wording;
 
 /// The agent of one seat.
 #[derive(Debug)]
@@ -56,13 +57,17 @@ impl Agent {
 
     /// Reads the local state, and whatever else the last decision `needs`.
     pub(super) async fn observe(&mut self, needs: &BTreeSet<Need>) {
+        wording::set_installer(self.ctx.workload.installer());
         self.observer.observe(&mut self.member, needs).await;
     }
 
     /// Asks the membership core. Returns the decision and its time.
     pub(super) fn decide(&mut self) -> (Decision, Time) {
         let now = self.ctx.now();
-        let decision = decide(&self.member.observed, &self.member.memory, now);
+        let mut decision = decide(&self.member.observed, &self.member.memory, now);
+        if let Some(cure) = decision.reason.and_then(wording::cure_for) {
+            decision.why = format!("{}; {}", decision.why, cure.words(self.ctx.workload.installer()));
+        }
         self.member.memory = decision.memory.clone();
         self.metrics.count(&decision);
         tracing::trace!(phase = ?decision.phase, needs = ?decision.needs, hint = ?self.member.observed.hint, "turn");

@@ -11,7 +11,7 @@ use muster_api::values::flags::{self, Target, allowed};
 use muster_api::values::version::{MinorVersion, Version};
 use muster_api::{EtcdClusterStatus, Names};
 
-use crate::wording::for_chart;
+use muster_api::reasons::cure::Installer;
 
 /// The release that Helm is about to apply.
 #[derive(Debug, Clone, Args)]
@@ -288,9 +288,9 @@ impl Found {
         }
         let (version, upstream) = (change.etcd_version, change.upstream);
         version.supported().map_err(|error| error.to_string())?;
-        let in_values = |error: &dyn ToString| for_chart(error.to_string());
-        allowed::check_for(version, &change.options).map_err(|error| in_values(&error))?;
-        flags::check(Target { version, upstream }, &change.options, &[]).map_err(|error| in_values(&error))
+        allowed::check_for(version, &change.options).map_err(|error| error.message(Installer::Chart))?;
+        flags::check(Target { version, upstream }, &change.options, &[])
+            .map_err(|error| error.message(Installer::Chart))
     }
 
     /// Checks that every running member can go to the new version.

@@ -5,14 +5,17 @@
 
 use std::path::Path;
 
+use muster_api::reasons::cure::Cure;
 use muster_api::values::version::{MinorVersion, Version};
 use muster_bolt::Database;
+
+use crate::wording::installer;
 
 /// The database is from a newer etcd than the one that would read it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the data is from etcd {data}, and etcd {reader} cannot read it: create the cluster with spec.version {data} or \
-     later"
+    "the data is from etcd {data}, and etcd {reader} cannot read it: {}",
+    Cure::UseVersion(data.to_string()).words(installer())
 )]
 pub(crate) struct TooNew {
     data: MinorVersion,
@@ -34,9 +37,8 @@ pub(crate) fn check_version(file: &Path, image: &str) -> Result<(), TooNew> {
 /// A database with which etcd would refuse every write.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the database has {size} bytes, so etcd would reject all writes with its quota of {quota}: raise \
-     spec.storage.quota, or set --quota-backend-bytes={} or more in spec.etcdOptions",
-    size.saturating_mul(2)
+    "the database has {size} bytes, so etcd would reject all writes with its quota of {quota}: {}",
+    Cure::RaiseQuota(size.saturating_mul(2)).words(installer())
 )]
 pub(crate) struct OverQuota {
     size: u64,

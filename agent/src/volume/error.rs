@@ -4,7 +4,10 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use muster_api::reasons::cure::Setting;
 use rustix::io::Errno;
+
+use crate::wording::name_of;
 
 /// The errors of a device or a mount that has failed.
 const BROKEN: [Errno; 4] = [Errno::IO, Errno::ROFS, Errno::STALE, Errno::NOTCONN];
@@ -40,7 +43,8 @@ pub enum VolumeError {
     /// The pod's user has no access.
     #[error(
         "cannot {what} {path}: {source}{owner}. The volume may ignore fsGroup, as NFS and hostPath do: set \
-         securityContext.runAsUser or initContainers in spec.podTemplate.spec (docs/guides/storage.md)",
+         {access} (docs/guides/storage.md)",
+        access = name_of(Setting::VolumeAccess),
         path = path.display()
     )]
     Denied {
@@ -68,8 +72,7 @@ pub enum VolumeError {
     /// The volume belongs to another seat: it was copied, restored or mounted in the wrong place.
     #[error(
         "{path} says that this volume belongs to {found}, but this is {expected}. etcd was not started, because two \
-         pods must never run the same member. Mount the correct volume or an empty one, or start a new cluster from \
-         this data with spec.bootstrap.volumes",
+         pods must never run the same member. Mount the correct volume or an empty one, or {cure}",
         path = path.display()
     )]
     OtherSeat {
@@ -79,6 +82,8 @@ pub enum VolumeError {
         found: String,
         /// The seat that opened it.
         expected: String,
+        /// How to adopt the data.
+        cure: String,
     },
     /// The volume has no identity and contains another application's files.
     #[error(

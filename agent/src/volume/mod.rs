@@ -37,6 +37,8 @@ pub mod wal;
 
 use std::path::{Path, PathBuf};
 
+use muster_api::reasons::cure::{Cure, Site};
+
 pub(crate) use archive::{Archiving, MinFree, Pruned};
 pub use error::{Result, VolumeError};
 pub(crate) use identity::{FoundingClaim, Home, JoinRecord, LastGood, Tombstone, VolumeIdentity, uuid_v4};
@@ -71,6 +73,11 @@ impl Volume {
                     path: identity::path(&root),
                     found: describe_seat(&identity.pod, identity.home.as_ref()),
                     expected: describe_seat(pod, Some(home)),
+                    cure: Cure::AdoptCopy.message(Site {
+                        installer: crate::wording::installer(),
+                        namespace: &home.namespace,
+                        name: &home.cluster,
+                    }),
                 });
             }
             Some(identity) => {
@@ -225,7 +232,7 @@ impl Volume {
 /// Describes a seat for an error message.
 fn describe_seat(pod: &str, home: Option<&Home>) -> String {
     match home {
-        Some(Home { namespace, cluster }) => format!("pod {pod} of EtcdCluster {cluster} in namespace {namespace}"),
+        Some(Home { namespace, cluster }) => format!("pod {pod} of cluster {cluster} in namespace {namespace}"),
         None => format!("pod {pod}"),
     }
 }

@@ -1,22 +1,26 @@
-//! Renders every string in the agent and the core for both kinds of users.
+//! Checks that only cures have advice for one kind of user, and no other string in the agent or the core.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use muster_api::reasons::cure::Site;
+
 use super::*;
 
 /// What runs only at the request of an EtcdCluster: its status, users, healing, migrations and rollbacks.
-const OPERATOR_ONLY: [&str; 10] = [
+const OPERATOR_ONLY: [&str; 12] = [
     "kubernetes/publish.rs",
     "kubernetes/declared_users.rs",
     "maintenance/auth.rs",
     "observe/old_users.rs",
     "starting/migration.rs",
     "launcher/headroom.rs",
+    "volume/staged.rs",
     "the EtcdCluster's status",
     "this seat's PVC is about to be deleted",
     "observe/mod.rs: EtcdCluster",
-    // The launcher cannot tell, so it names both.
+    // The launcher and the core cannot tell, so they allow for both.
+    "if no operator",
     "or the chart's",
 ];
 const CHART_ONLY: [&str; 3] = ["upgrade_check/", "maintenance/password.rs", "or the chart's"];
@@ -78,7 +82,7 @@ fn no_message_suggests_a_fix_that_is_unavailable_to_its_reader() {
         {
             wrong.push(message.clone());
         }
-        let mut rendered = for_chart(message);
+        let mut rendered = message;
         for command in ["status", "snapshot", "replace", "recover", "usage", "defrag"] {
             rendered = rendered.replace(&format!("kubectl muster {command}"), "");
         }
@@ -94,9 +98,24 @@ fn no_message_suggests_a_fix_that_is_unavailable_to_its_reader() {
 }
 
 #[test]
-fn every_replaced_phrase_is_in_some_message() {
-    let all = messages().concat();
-    for (phrase, _) in FOR_CHART {
-        assert!(all.contains(phrase), "{phrase}");
+fn a_cure_has_the_terms_and_the_commands_of_its_installer() {
+    let message = |installer| {
+        let (namespace, name) = ("prod", "db");
+        Cure::AdoptCopy.message(Site {
+            installer,
+            namespace,
+            name,
+        })
+    };
+    assert!(message(Installer::Operator).ends_with("with spec.bootstrap.volumes"));
+    for (installer, setting, last) in [
+        (Installer::Chart, "adoptVolumes", "run Helm"),
+        (Installer::Manifest, "adopts=true", "apply"),
+    ] {
+        let (message, steps) = (
+            message(installer),
+            format!("run `kubectl delete configmap db-birth -n prod`, then {last}"),
+        );
+        assert!(message.contains(setting) && message.contains(&steps), "{message}");
     }
 }

@@ -1,6 +1,9 @@
 //! The parts of messages that tell an administrator what to do: a command to run, a file to read or a key to set.
 //!
 //! No decision depends on them. This is the only module that knows `kubectl` and the names of a cluster's objects.
+//! The core does not know how the cluster was installed, so the agent adds the cures that depend on that.
+
+use muster_reasons::cure::Setting;
 
 use crate::types::{ClusterId, Me};
 
@@ -105,8 +108,17 @@ fn plugin_flag(me: &Me) -> String {
 }
 
 /// The remedy for an etcd image without `etcdutl`.
-pub(crate) fn change_image() -> &'static str {
-    "set spec.image to an image with etcdutl (docs/guides/etcd-image.md)"
+pub(crate) fn change_image() -> String {
+    let image = Setting::Image.any_name();
+    format!("set {image} to an image with etcdutl (docs/guides/etcd-image.md)")
+}
+
+/// The remedy for data that may be another cluster's.
+pub(crate) fn start_from_copy() -> String {
+    format!(
+        "start a new cluster from this data with {}",
+        Setting::Adoption.any_name()
+    )
 }
 
 #[cfg(test)]

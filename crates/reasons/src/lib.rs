@@ -7,6 +7,8 @@
 
 use std::fmt;
 
+pub mod cure;
+
 /// A place where a reason is told.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Place {

@@ -44,8 +44,7 @@ impl EventWriter {
     }
 
     /// Queues an Event, or drops it if the queue is full.
-    pub(crate) fn send(&self, mut event: SeatEvent) {
-        event.note = crate::wording::fitted(event.note);
+    pub(crate) fn send(&self, event: SeatEvent) {
         if let Err(error) = self.queue.try_send(event) {
             tracing::debug!(%error, "dropped an Event");
         }

@@ -184,7 +184,7 @@ async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Resp
             }
             Err(error) => {
                 tracing::warn!(%error, "rejected a snapshot upload");
-                (code(&error), crate::wording::fitted(error.to_string()))
+                (code(&error), error.to_string())
             }
         },
         _ => (

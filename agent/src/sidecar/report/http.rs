@@ -13,7 +13,6 @@ use tokio::sync::watch;
 
 use crate::kubernetes::{LeaderView, Publisher};
 use crate::pod::certificates::Certificates;
-use crate::wording::fitted;
 
 /// Serves the report, the metrics and the probes until the process exits.
 ///
@@ -38,7 +37,7 @@ pub(crate) async fn serve(
 fn cluster(seat: Option<&SeatStatus>, leader: Option<&LeaderView>) -> Answer {
     let mut fields = leader.map(LeaderView::fields).unwrap_or_default();
     fields["seats"] = serde_json::json!(seat.as_slice());
-    ok(JSON, fitted(fields.to_string()))
+    ok(JSON, fields.to_string())
 }
 
 /// Serves the report over mutual TLS until the process exits. Other agents base decisions on it, so they must be able
@@ -73,7 +72,7 @@ fn ok(content_type: &'static str, body: String) -> Answer {
 
 fn status(report: &watch::Receiver<Option<StatusReport>>) -> Answer {
     match &*report.borrow() {
-        Some(report) => ok(JSON, fitted(serde_json::to_string(report).unwrap_or_default())),
+        Some(report) => ok(JSON, serde_json::to_string(report).unwrap_or_default()),
         None => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "the agent is still starting"),
     }
 }

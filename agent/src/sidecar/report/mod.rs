@@ -35,7 +35,6 @@ use super::sickness::Outcome;
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::EventLog;
 use crate::kubernetes::{EventWriter, LeaderView, Publisher};
-use crate::wording::fitted;
 
 /// The facts that all reports share.
 struct Facts<'a> {
@@ -107,7 +106,7 @@ impl Reporter {
         let finding = self.sickness.borrow().finding.clone();
         let decision = &with_finding(decision, finding.as_ref(), &member.observed);
         let why = self.message(member, decision, now);
-        let why = maintenance.password_problem().map_or(fitted(why), |it| it.to_string());
+        let why = maintenance.password_problem().map_or(why, |it| it.to_string());
         self.note_state(member, decision, &why);
         let Some(state) = &self.state else { return };
         let status = member.observed.local.fresh(now);

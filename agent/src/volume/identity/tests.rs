@@ -24,7 +24,7 @@ fn a_copy_in_another_namespace_is_refused_by_both_names() {
     open(root.path()).unwrap();
     let error = Volume::open(root.path(), "c1-0", &home("b"), [8; 16]).unwrap_err();
     let sentence = error.to_string();
-    for name in ["EtcdCluster c1 in namespace a", "EtcdCluster c1 in namespace b"] {
+    for name in ["cluster c1 in namespace a", "cluster c1 in namespace b"] {
         assert!(sentence.contains(name), "{sentence}");
     }
     assert_eq!(open(root.path()).unwrap().identity().home, Some(home("a")));

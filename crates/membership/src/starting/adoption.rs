@@ -32,7 +32,7 @@ fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
             &format!("the volume holds another cluster's data, and the birth record cannot be read: {clause}"),
         )
     })?;
-    let why = "the volume holds another cluster's data; waiting for the operator to create the missing birth record";
+    let why = "the volume holds another cluster's data, and the birth record is missing";
     let birth = record.as_ref().ok_or_else(|| wait(Reason::BirthRecordMissing, why))?;
     let wanted = wanted_to_bootstrap(observed, &all, now)?;
     if let Some(draft) = recovery::without_etcd(observed, wal, now) {

@@ -58,8 +58,7 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
     let Some(birth) = record else {
         return Err(wait(
             Reason::BirthRecordMissing,
-            "the volume is empty and the birth record is missing: waiting for the operator or the leader's agent to \
-             write it",
+            "the volume is empty and the birth record is missing",
             RETRY_INTERVAL,
         ));
     };

@@ -30,10 +30,7 @@ pub(crate) fn verify(observed: &Observed, wal: Identity, now: Time) -> Result<()
     let own_volume = "give the seat its own volume or an empty one";
     match record {
         None => {
-            let why = unknown(
-                wal,
-                "the birth record is missing: waiting for the operator or the leader's agent to write it",
-            );
+            let why = unknown(wal, "the birth record is missing");
             Err(Draft::wait(Phase::Waiting, Reason::BirthRecordMissing, why, RETRY_INTERVAL).reading(all))
         }
         Some(birth) if birth.cluster == Some(wal.cluster) => {
@@ -60,7 +57,8 @@ pub(crate) fn verify(observed: &Observed, wal: Identity, now: Time) -> Result<()
         Some(_) => {
             let adopt = advice::adopt(&observed.me, wal.cluster);
             let clause = format!(
-                "the birth record names no cluster: {own_volume}, or start a new cluster from this data with spec.bootstrap.volumes; {adopt}"
+                "the birth record names no cluster: {own_volume}, or {}; {adopt}",
+                advice::start_from_copy()
             );
             Err(refused(wal, unknown(wal, &clause)))
         }

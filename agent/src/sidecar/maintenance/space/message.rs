@@ -1,8 +1,11 @@
 //! Explains a finding about the database, with the next step. Messages have no changing figures, because each new one is
 //! written to the EtcdCluster's status.
 
+use muster_api::reasons::cure::Setting;
+
 use super::compaction::plan::Finding;
 use super::defrag::step::DefragStep;
+use crate::wording::name_of;
 
 /// What the leader's agent knows.
 #[derive(Debug, Clone)]
@@ -19,12 +22,13 @@ impl State<'_> {
     pub(super) fn message(&self, name: &str) -> String {
         let usage = format!("`kubectl muster usage {name}`");
         let defrag = format!("`kubectl muster defrag {name}`");
+        let quota = name_of(Setting::Quota);
         let live = format!(
-            "Find the keys with {usage} and delete some, or raise spec.storage.quota. Deleted keys count as live data \
+            "Find the keys with {usage} and delete some, or raise {quota}. Deleted keys count as live data \
              until the next compaction."
         );
         let early = "History is compacted early to stay within the space quota.";
-        let writers = format!("To keep more, find the writers with {usage}, or raise spec.storage.quota.");
+        let writers = format!("To keep more, find the writers with {usage}, or raise {quota}.");
         match (self.finding, &self.defrag, self.shortage) {
             (Finding::Full, ..) => "The leader's agent is compacting the history.".to_owned(),
             (Finding::FullWithoutHistory, Some(DefragStep::Futile), shortage) => {

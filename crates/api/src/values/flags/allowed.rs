@@ -1,6 +1,8 @@
 //! The checks of `spec.etcdOptions` that need no table of flags: the syntax, duplicates, and the flags that the agent
 //! manages.
 
+use muster_reasons::cure::{Installer, Setting};
+
 use crate::values::version::Version;
 
 /// Flags that the agent sets, or whose defaults it relies on: identity, membership, addresses, certificates, and etcd's
@@ -34,21 +36,35 @@ pub const OWNED: &[&str] = &[
 
 /// A reason to refuse an etcd option.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.message(Installer::Operator))]
 pub enum OptionError {
     /// The option is not written in the one form that is accepted.
-    #[error("etcd option {0:?} must be written as --flag or --flag=value")]
     Malformed(String),
     /// The flag belongs to the agent.
-    #[error("etcd option --{0} is managed by Muster: remove it from spec.etcdOptions")]
     Owned(String),
     /// The flag was removed from this version, which would not start with it.
-    #[error(
-        "etcd {1} has no option --{0}: the experimental- flags were removed in 3.7; in spec.etcdOptions, use --feature-gates or the flag without that prefix"
-    )]
     Gone(String, Version),
     /// The flag is there twice.
-    #[error("etcd option --{0} is set more than once: remove the duplicate from spec.etcdOptions")]
     Repeated(String),
+}
+
+impl OptionError {
+    /// The message for a user of `installer`.
+    #[must_use]
+    pub fn message(&self, installer: Installer) -> String {
+        let options = Setting::EtcdOptions.name(installer);
+        match self {
+            Self::Malformed(option) => format!("etcd option {option:?} must be written as --flag or --flag=value"),
+            Self::Owned(flag) => format!("etcd option --{flag} is managed by Muster: remove it from {options}"),
+            Self::Gone(flag, version) => format!(
+                "etcd {version} has no option --{flag}: the experimental- flags were removed in 3.7; in {options}, use \
+                 --feature-gates or the flag without that prefix"
+            ),
+            Self::Repeated(flag) => {
+                format!("etcd option --{flag} is set more than once: remove the duplicate from {options}")
+            }
+        }
+    }
 }
 
 /// Refuses options that etcd would not understand as they are meant.

@@ -3,6 +3,8 @@
 //! A custom image, or a patch release later than the table, may have more flags. For those, an unknown flag is refused
 //! only if it is a near miss of a known one, or if etcd has removed it.
 
+use muster_reasons::cure::{Installer, Setting};
+
 use self::table::{COMPARED, FLAGS, GATES, IGNORED};
 pub use self::value::Kind;
 use crate::values::version::Version;
@@ -21,8 +23,16 @@ const LONGEST_ELECTION: u64 = 50_000;
 
 /// An option with which etcd would not start.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("in spec.etcdOptions, {0}")]
+#[error("{}", self.message(Installer::Operator))]
 pub struct FlagError(String);
+
+impl FlagError {
+    /// The message for a user of `installer`.
+    #[must_use]
+    pub fn message(&self, installer: Installer) -> String {
+        format!("in {}, {}", Setting::EtcdOptions.name(installer), self.0)
+    }
+}
 
 /// The etcd that is to run with the options.
 #[derive(Debug, Clone, Copy)]

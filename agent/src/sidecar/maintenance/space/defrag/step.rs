@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use muster_api::reasons::cure::Setting;
 use muster_membership::{MemberId, Time};
 
 use super::super::members::{Details, Member};
 use super::super::room::message::gibibytes;
+use crate::wording::name_of;
 
 /// The interval between checks.
 pub(super) const INTERVAL: Duration = Duration::from_secs(15);
@@ -125,7 +127,7 @@ pub(super) fn ensure_copy(member: &Member, live: u64, margin: u64) -> Result<(),
     match (live + live / 4 + margin).saturating_sub(details.free) {
         0 => Ok(()),
         lacks => {
-            let cure = format!("raise spec.storage.size by {}", gibibytes(lacks));
+            let cure = format!("raise {} by {}", name_of(Setting::VolumeSize), gibibytes(lacks));
             Err(waits(
                 member,
                 &format!("its volume has no space for the copy, so {cure}"),

@@ -2,9 +2,11 @@
 //! that the message seldom changes.
 
 use muster_api::protocol::status_report::RoomReport;
+use muster_api::reasons::cure::Setting;
 use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES, SNAPSHOT_COUNT};
 
 use super::budget::{Budget, Lack, Shortage};
+use crate::wording::name_of;
 
 /// The report about `pod`. `size_field` names what bounds the size of its volume.
 pub(crate) fn report(budget: Budget, pod: &str, size_field: &str) -> RoomReport {
@@ -34,8 +36,9 @@ fn message(Shortage { lack, shorter }: Shortage, pod: &str, size_field: &str) ->
             CATCH_UP_ENTRIES
         };
         let since = if it.is_3_5 { " (with etcd 3.5.14 or later)" } else { "" };
+        let options = name_of(Setting::EtcdOptions);
         let flags = format!(
-            "set {}={} and {}={} in spec.etcdOptions{since}",
+            "set {}={} and {}={} in {options}{since}",
             SNAPSHOT_COUNT.flag, it.snapshot_count, catch_up.flag, it.catch_up
         );
         let steps = Vec::from_iter([flags].into_iter().chain(raise(rest))).join(" and ");

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_api::protocol::status_report::RoomReport;
+use muster_api::reasons::cure::Setting;
 use muster_membership::Time;
 
 use self::budget::{Measured, Retention, WAL_FILE};
@@ -15,6 +16,7 @@ use crate::etcd::DatabaseUsage;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 use crate::volume::{archive, wal};
+use crate::wording::name_of;
 
 /// The shortest interval between two measurements.
 const INTERVAL: Duration = Duration::from_millis(900);
@@ -77,8 +79,8 @@ impl Room {
 /// kubelet evicts the pod at its size limit.
 fn free_space(on_disk: u64, size_limit: Option<u64>, taken: u64) -> (u64, &'static str) {
     match size_limit.map(|limit| limit.saturating_sub(taken)) {
-        None => (on_disk, "spec.storage.size"),
-        Some(left) if left <= on_disk => (left, "spec.storage.ephemeral.sizeLimit"),
+        None => (on_disk, name_of(Setting::VolumeSize)),
+        Some(left) if left <= on_disk => (left, name_of(Setting::SizeLimit)),
         Some(_) => (on_disk, "the free space on the node's disk"),
     }
 }

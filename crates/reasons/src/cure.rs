@@ -1,0 +1,285 @@
+//! Advice as values. A [`Cure`] knows its wording and its commands for each way to install a cluster.
+//!
+//! A message prints the same [`Step`]s that the searches for dead ends follow, so those test the advice that users get.
+
+/// What manages a cluster's objects.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Installer {
+    /// The operator, from an EtcdCluster.
+    Operator,
+    /// The etcd chart.
+    Chart,
+    /// A plain manifest.
+    Manifest,
+}
+
+impl Installer {
+    fn choose<T>(self, operator: T, chart: T, manifest: T) -> T {
+        match self {
+            Self::Operator => operator,
+            Self::Chart => chart,
+            Self::Manifest => manifest,
+        }
+    }
+}
+
+/// The cluster that a cure is for.
+#[derive(Debug, Clone, Copy)]
+pub struct Site<'a> {
+    /// What manages the cluster.
+    pub installer: Installer,
+    /// The cluster's namespace.
+    pub namespace: &'a str,
+    /// The name of the cluster and of its StatefulSet.
+    pub name: &'a str,
+}
+
+/// A setting that has another name with each installer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Setting {
+    /// etcd's space quota.
+    Quota,
+    /// The size of the PVCs.
+    VolumeSize,
+    /// The size of ephemeral storage.
+    SizeLimit,
+    /// etcd's flags.
+    EtcdOptions,
+    /// etcd's image.
+    Image,
+    /// What gives the pod's user access to a volume that ignores `fsGroup`.
+    VolumeAccess,
+    /// The request to start from another cluster's volumes.
+    Adoption,
+}
+
+impl Setting {
+    /// The name by which a user of `installer` knows the setting.
+    #[must_use]
+    pub fn name(self, installer: Installer) -> &'static str {
+        let limit = "the sizeLimit of the volume data";
+        match self {
+            Self::Quota => installer.choose(
+                "spec.storage.quota",
+                "--quota-backend-bytes in etcdOptions",
+                "--quota-backend-bytes in MUSTER_ETCD_OPTIONS",
+            ),
+            Self::VolumeSize => installer.choose(
+                "spec.storage.size",
+                "the size of the PVCs (docs/guides/etcd-chart.md#grow-the-volumes)",
+                "the size of the PVCs",
+            ),
+            Self::SizeLimit => installer.choose("spec.storage.ephemeral.sizeLimit", limit, limit),
+            Self::EtcdOptions => {
+                installer.choose("spec.etcdOptions", "extraEnvVars or etcdOptions", "MUSTER_ETCD_OPTIONS")
+            }
+            Self::Image => installer.choose("spec.image", "image.repository", "the etcd container's image"),
+            Self::VolumeAccess => installer.choose(
+                "securityContext.runAsUser or initContainers in spec.podTemplate.spec",
+                "podSecurityContext.runAsUser or volumePermissions.enabled",
+                "securityContext.runAsUser or initContainers in the pod template",
+            ),
+            Self::Adoption => installer.choose(
+                "spec.bootstrap.volumes",
+                "adoptVolumes",
+                "adopts=true in the birth record",
+            ),
+        }
+    }
+
+    /// The name for code that does not know the installer, such as the core.
+    #[must_use]
+    pub fn any_name(self) -> String {
+        format!(
+            "{} or the chart's {}",
+            self.name(Installer::Operator),
+            self.name(Installer::Chart)
+        )
+    }
+}
+
+/// What a user can do about a problem. Numbers in lists are seats.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Cure {
+    /// Raise the quota to at least this many bytes.
+    RaiseQuota(u64),
+    /// Run at least this minor version of etcd.
+    UseVersion(String),
+    /// Bring back the birth record.
+    WriteBirthRecord,
+    /// Find out why the snapshot of a restore does not arrive.
+    SendSnapshot,
+    /// Start a new cluster from copied volumes.
+    AdoptCopy,
+    /// Apply a pod template while Kubernetes' own rollout is paused, and resume that once it is safe.
+    PauseRollout {
+        /// The replicas after the change.
+        replicas: u32,
+        /// The pods that are down, and get the template first.
+        first: Vec<u32>,
+        /// The pods that a scale-down must remove first.
+        leaving: Vec<u32>,
+    },
+    /// Replace the PVC template, and these PVCs, which have no volumes.
+    RecreatePvcs(Vec<u32>),
+    /// Create an ephemeral cluster again that has never started.
+    StartAgain,
+}
+
+/// One step of a cure.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Step {
+    /// Apply the wanted settings.
+    Apply,
+    /// Let Kubernetes replace the outdated pods from this ordinal upward.
+    Partition(u32),
+    /// Let deleted pods, and no others, get the new template. Below a partition they would get the old one.
+    OnDelete,
+    /// Delete the StatefulSet and keep its pods.
+    OrphanPods,
+    /// Delete the StatefulSet with its pods.
+    DeleteStatefulSet,
+    /// Delete the birth record.
+    DeleteBirthRecord,
+    /// Delete these pods.
+    DeletePods(Vec<u32>),
+    /// Delete these PVCs.
+    DeletePvcs(Vec<u32>),
+    /// Wait until this many pods are ready.
+    AwaitReady(u32),
+    /// Wait until these pods are gone.
+    AwaitGone(Vec<u32>),
+}
+
+impl Cure {
+    /// The advice without its steps, as a clause.
+    #[must_use]
+    pub fn words(&self, installer: Installer) -> String {
+        match self {
+            Self::RaiseQuota(bytes) => format!(
+                "{}set --quota-backend-bytes={bytes} or more in {}",
+                installer.choose("raise spec.storage.quota, or ", "", ""),
+                Setting::EtcdOptions.name(installer)
+            ),
+            Self::UseVersion(version) => {
+                let action = installer.choose("create the cluster with spec.version", "set image.tag to", "set the etcd container's image and MUSTER_ETCD_IMAGE to");
+                format!("{action} {version} or later")
+            }
+            Self::WriteBirthRecord => installer.choose(
+                "waiting for the operator or the leader's agent to write it",
+                "unless a leader's agent writes it, run helm upgrade",
+                "unless a leader's agent writes it, apply the manifest again",
+            ).into(),
+            Self::SendSnapshot => installer.choose(
+                "the restore Job sends it",
+                "the log of the release's restore Job has the cause. If that Job has finished, delete it and run helm upgrade",
+                "send it with muster-backup (docs/reference/muster-backup.md)",
+            ).into(),
+            Self::AdoptCopy => {
+                let copied = ". If the whole namespace is a copy, its birth record must go first";
+                let (setting, also) = (Setting::Adoption.name(installer), installer.choose("", copied, copied));
+                format!("start a new cluster from this data with {setting}{also}")
+            }
+            Self::PauseRollout { first, .. } if first.is_empty() => "pause the rollout until the scale-down is done".into(),
+            Self::PauseRollout { .. } => "if this change is the repair, give it to the failing pods first".into(),
+            Self::RecreatePvcs(_) => "replace the StatefulSet and the PVCs that have no volume, if those are still Pending".into(),
+            Self::StartAgain => "create the cluster again, if it still has not started".into(),
+        }
+    }
+
+    /// The steps in their order. Empty if the words say it all.
+    #[must_use]
+    pub fn steps(&self, installer: Installer) -> Vec<Step> {
+        match self {
+            Self::AdoptCopy if installer != Installer::Operator => vec![Step::DeleteBirthRecord, Step::Apply],
+            Self::PauseRollout {
+                replicas,
+                first,
+                leaving,
+            } => {
+                // Helm would revert OnDelete, but leaves a partition alone.
+                let mut steps = vec![Step::Partition(*replicas), Step::Apply];
+                if !leaving.is_empty() {
+                    steps.push(Step::AwaitGone(leaving.clone()));
+                }
+                if !first.is_empty() {
+                    steps.extend([
+                        Step::OnDelete,
+                        Step::DeletePods(first.clone()),
+                        Step::AwaitReady(*replicas),
+                    ]);
+                }
+                steps.push(Step::Partition(0));
+                steps
+            }
+            Self::RecreatePvcs(seats) => vec![
+                Step::OrphanPods,
+                Step::DeletePods(seats.clone()),
+                Step::DeletePvcs(seats.clone()),
+                Step::Apply,
+            ],
+            Self::StartAgain => vec![Step::DeleteStatefulSet, Step::DeleteBirthRecord, Step::Apply],
+            _ => Vec::new(),
+        }
+    }
+
+    /// The words and the steps, as a clause. Consecutive commands are joined, so that a shell stops at the first failure.
+    #[must_use]
+    pub fn message(&self, site: Site<'_>) -> String {
+        let commands: Vec<_> = self
+            .steps(site.installer)
+            .iter()
+            .map(|step| step.command(site))
+            .collect();
+        let apply = site.installer.choose(
+            "apply the EtcdCluster",
+            "run Helm with the change and without --wait",
+            "apply the changed manifest",
+        );
+        let phrase = |group: &[Option<String>]| match group.iter().cloned().collect::<Option<Vec<_>>>() {
+            Some(commands) => format!("run `{}`", commands.join(" && ")),
+            None => apply.to_owned(),
+        };
+        let phrases: Vec<_> = commands
+            .chunk_by(|a, b| a.is_some() && b.is_some())
+            .map(phrase)
+            .collect();
+        match phrases.is_empty() {
+            true => self.words(site.installer),
+            false => format!("{}: {}", self.words(site.installer), phrases.join(", then ")),
+        }
+    }
+}
+
+impl Step {
+    /// The shell command. `None` if only the user knows it.
+    #[must_use]
+    pub fn command(&self, Site { namespace, name, .. }: Site<'_>) -> Option<String> {
+        let list = |prefix: &str, seats: &[u32]| {
+            let names: Vec<_> = seats.iter().map(|seat| format!("{prefix}{name}-{seat}")).collect();
+            names.join(" ")
+        };
+        let strategy = |kind: &str, rolling: &str| {
+            let value = format!(r#"{{"type":"{kind}","rollingUpdate":{rolling}}}"#);
+            format!(r#"patch statefulset {name} -p '{{"spec":{{"updateStrategy":{value}}}}}'"#)
+        };
+        let arguments = match self {
+            Self::Apply => return None,
+            // A leftover field would keep the operator from switching to OnDelete after a handover.
+            Self::Partition(0) => strategy("RollingUpdate", "null"),
+            Self::Partition(from) => strategy("RollingUpdate", &format!(r#"{{"partition":{from}}}"#)),
+            Self::OnDelete => strategy("OnDelete", "null"),
+            Self::OrphanPods => format!("delete statefulset {name} --cascade=orphan"),
+            Self::DeleteStatefulSet => format!("delete statefulset {name} --cascade=foreground"),
+            Self::DeleteBirthRecord => format!("delete configmap {name}-birth"),
+            Self::DeletePods(seats) => format!("delete pod {} --ignore-not-found", list("", seats)),
+            Self::DeletePvcs(seats) => format!("delete pvc {}", list("data-", seats)),
+            // A wait for the pods themselves would fail while one is being recreated.
+            Self::AwaitReady(count) => {
+                format!("wait statefulset {name} --for=jsonpath='{{.status.readyReplicas}}'={count} --timeout=10m")
+            }
+            Self::AwaitGone(seats) => format!("wait pod {} --for=delete --timeout=10m", list("", seats)),
+        };
+        Some(format!("kubectl {arguments} -n {namespace}"))
+    }
+}
