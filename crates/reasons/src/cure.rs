@@ -120,6 +120,8 @@ pub enum Cure {
         /// The pods that a scale-down must remove first.
         leaving: Vec<u32>,
     },
+    /// Make the other changes with this many replicas, and scale down afterwards.
+    ScaleLater(u32),
     /// Replace the PVC template, and these PVCs, which have no volumes.
     RecreatePvcs(Vec<u32>),
     /// Create an ephemeral cluster again that has never started.
@@ -145,8 +147,8 @@ pub enum Step {
     DeletePods(Vec<u32>),
     /// Delete these PVCs.
     DeletePvcs(Vec<u32>),
-    /// Wait until this many pods are ready.
-    AwaitReady(u32),
+    /// Wait until these pods are ready.
+    AwaitReady(Vec<u32>),
     /// Wait until these pods are gone.
     AwaitGone(Vec<u32>),
 }
@@ -182,6 +184,10 @@ impl Cure {
             }
             Self::PauseRollout { first, .. } if first.is_empty() => "pause the rollout until the scale-down is done".into(),
             Self::PauseRollout { .. } => "if this change is the repair, give it to the failing pods first".into(),
+Self::ScaleLater(replicas) => {
+let size = installer.choose("spec.size", "replicaCount", "replicas");
+format!("if this change is the repair, make it with {size}={replicas}, and scale down afterwards")
+}
             Self::RecreatePvcs(_) => "replace the StatefulSet and the PVCs that have no volume, if those are still Pending".into(),
             Self::StartAgain => "create the cluster again, if it still has not started".into(),
         }
@@ -206,7 +212,7 @@ impl Cure {
                     steps.extend([
                         Step::OnDelete,
                         Step::DeletePods(first.clone()),
-                        Step::AwaitReady(*replicas),
+                        Step::AwaitReady(first.clone()),
                     ]);
                 }
                 steps.push(Step::Partition(0));
@@ -274,9 +280,13 @@ impl Step {
             Self::DeleteBirthRecord => format!("delete configmap {name}-birth"),
             Self::DeletePods(seats) => format!("delete pod {} --ignore-not-found", list("", seats)),
             Self::DeletePvcs(seats) => format!("delete pvc {}", list("data-", seats)),
-            // A wait for the pods themselves would fail while one is being recreated.
-            Self::AwaitReady(count) => {
-                format!("wait statefulset {name} --for=jsonpath='{{.status.readyReplicas}}'={count} --timeout=10m")
+            Self::AwaitReady(seats) => {
+                // kubectl wait fails for a pod that is about to be recreated.
+                let pods = format!("pod {} -n {namespace}", list("", seats));
+                let exist = format!("until kubectl get {pods}; do sleep 1; done");
+                return Some(format!(
+                    "{exist} && kubectl wait {pods} --for=condition=Ready --timeout=10m"
+                ));
             }
             Self::AwaitGone(seats) => format!("wait pod {} --for=delete --timeout=10m", list("", seats)),
         };
