@@ -126,6 +126,12 @@ pub enum Cure {
     RecreatePvcs(Vec<u32>),
     /// Create an ephemeral cluster again that has never started.
     StartAgain,
+    /// Replace this seat's PVC, which has no volume.
+    NewPvc(u32),
+    /// Give the agents tokens of the present ServiceAccount.
+    RenewTokens,
+    /// Scale down to this size, so that a rollout no longer waits for pods that have no room.
+    MakeRoom(u32),
 }
 
 /// One step of a cure.
@@ -151,6 +157,12 @@ pub enum Step {
     AwaitReady(Vec<u32>),
     /// Wait until these pods are gone.
     AwaitGone(Vec<u32>),
+    /// Give this seat a new PVC and a new member, if that is safe.
+    Replace(u32),
+    /// Replace all pods, one at a time.
+    Restart,
+    /// Set the EtcdCluster's size.
+    Scale(u32),
 }
 
 impl Cure {
@@ -184,12 +196,15 @@ impl Cure {
             }
             Self::PauseRollout { first, .. } if first.is_empty() => "pause the rollout until the scale-down is done".into(),
             Self::PauseRollout { .. } => "if this change is the repair, give it to the failing pods first".into(),
-Self::ScaleLater(replicas) => {
-let size = installer.choose("spec.size", "replicaCount", "replicas");
-format!("if this change is the repair, make it with {size}={replicas}, and scale down afterwards")
-}
+            Self::ScaleLater(replicas) => {
+                let size = installer.choose("spec.size", "replicaCount", "replicas");
+                format!("if this change is the repair, make it with {size}={replicas}, and scale down afterwards")
+            }
             Self::RecreatePvcs(_) => "replace the StatefulSet and the PVCs that have no volume, if those are still Pending".into(),
             Self::StartAgain => "create the cluster again, if it still has not started".into(),
+            Self::NewPvc(_) => "a corrected class or size applies only to a new PVC".into(),
+            Self::RenewTokens => "new pods get valid tokens at once".into(),
+            Self::MakeRoom(size) => format!("scale down to {size} until the rollout is complete"),
         }
     }
 
@@ -225,6 +240,10 @@ format!("if this change is the repair, make it with {size}={replicas}, and scale
                 Step::Apply,
             ],
             Self::StartAgain => vec![Step::DeleteStatefulSet, Step::DeleteBirthRecord, Step::Apply],
+            Self::NewPvc(seat) if installer == Installer::Operator => vec![Step::Replace(*seat)],
+            Self::NewPvc(seat) => Self::RecreatePvcs(vec![*seat]).steps(installer),
+            Self::RenewTokens => vec![Step::Restart],
+            Self::MakeRoom(size) => vec![installer.choose(Step::Scale(*size), Step::Apply, Step::Apply)],
             _ => Vec::new(),
         }
     }
@@ -288,6 +307,9 @@ impl Step {
                     "{exist} && kubectl wait {pods} --for=condition=Ready --timeout=10m"
                 ));
             }
+            Self::Replace(seat) => format!("muster replace {name} {seat}"),
+            Self::Restart => format!("rollout restart statefulset {name}"),
+            Self::Scale(size) => format!("scale etcdcluster {name} --replicas={size}"),
             Self::AwaitGone(seats) => format!("wait pod {} --for=delete --timeout=10m", list("", seats)),
         };
         Some(format!("kubectl {arguments} -n {namespace}"))
