@@ -11,7 +11,6 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use muster_membership::timing::FRESHNESS;
 use muster_membership::{Phase, Time};
 
 /// The minimum time from an EndpointSlice update until the drain completes, for clients that connect too rarely to be
@@ -31,9 +30,7 @@ const LONGEST_TURN: Duration = Duration::from_secs(1);
 /// The progress of a pod's drain.
 #[derive(Debug, Default)]
 pub(crate) struct DrainProgress {
-    /// When the EndpointSlices were last read.
-    read_at: Option<Time>,
-    /// Since when they have shown that this pod gets no new clients.
+    /// Since when, during this drain, the EndpointSlices have shown that this pod gets no new clients.
     unserved_since: Option<Time>,
     /// The number of higher seats that still get new clients.
     higher_serving: u32,
@@ -46,11 +43,11 @@ pub(crate) struct DrainProgress {
 }
 
 impl DrainProgress {
-    /// Records a read of the EndpointSlices. An old read does not count: the slices are not read in steady state, so
-    /// the pod may have served for hours since they showed it as starting.
+    /// Records a read of the EndpointSlices. One from before the drain does not count: the slices are not read in steady
+    /// state, so the pod may have served since they showed it as starting.
     pub(crate) fn note_slices(&mut self, own_serves: bool, higher_serving: u32, at: Time) {
-        let lately = self.read_at.replace(at).is_some_and(|read| at.since(read) <= FRESHNESS);
-        self.unserved_since = (!own_serves).then(|| self.unserved_since.filter(|_| lately).unwrap_or(at));
+        let is_unserved = self.begins_by.is_some() && !own_serves;
+        self.unserved_since = is_unserved.then(|| self.unserved_since.unwrap_or(at));
         self.higher_serving = higher_serving;
     }
 
@@ -73,6 +70,9 @@ impl DrainProgress {
     pub(crate) fn may_begin(&mut self, wanted: bool, phase: Phase, now: Time) -> bool {
         let turn = (TIME_TO_DRAIN_FIRST * self.higher_serving).min(LONGEST_TURN);
         self.begins_by = wanted.then(|| self.begins_by.unwrap_or(now.after(turn)));
+        if !wanted {
+            (self.unserved_since, self.accepted) = (None, None);
+        }
         let behind = phase == Phase::Leaving && self.higher_serving > 0;
         self.begins_by.is_some_and(|latest| !behind || latest <= now)
     }
@@ -83,15 +83,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pod_that_served_for_hours_is_not_drained_as_soon_as_it_terminates() {
+    fn only_reads_during_the_drain_end_it() {
         let mut drain = DrainProgress::default();
-        for (at, serves, done_at) in [
-            (1_000, false, Some(2_250)),
-            // The agent was idle in between, so it did not read the slices.
-            (3_600_000, false, Some(3_601_250)),
-            (3_600_900, false, Some(3_601_250)),
-            (3_600_950, true, None),
+        for (at, drains, serves, done_at) in [
+            (1_000, false, false, None),
+            // The pod became ready in between, when the agent did not read the slices.
+            (4_000, true, false, Some(5_250)),
+            (4_900, true, false, Some(5_250)),
+            (4_950, true, true, None),
         ] {
+            drain.may_begin(drains, Phase::Voter, Time(at));
             drain.note_slices(serves, 0, Time(at));
             assert_eq!(drain.done_at(), done_at.map(Time), "{at}");
         }
@@ -100,6 +101,7 @@ mod tests {
     #[test]
     fn clients_prolong_the_drain_and_probes_do_not() {
         let mut drain = DrainProgress::default();
+        drain.may_begin(true, Phase::Voter, Time(0));
         drain.note_slices(false, 0, Time(0));
         for (at, accepted, done_at) in [
             (0, 500, 1_250),
