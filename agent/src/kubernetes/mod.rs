@@ -1,4 +1,4 @@
-//! The agent's access to the API server: the StatefulSet, the birth record, EndpointSlices, the EtcdCluster's status,
+//! The agent's access to the API server: the StatefulSet, pods, the birth record, EndpointSlices, the EtcdCluster's status,
 //! Events and the declared users.
 
 mod birth_record;
@@ -10,13 +10,14 @@ pub(crate) mod events;
 #[cfg(test)]
 pub(crate) mod mock_api;
 mod peers;
+mod pods;
 mod publish;
 mod quorum_check;
 mod replacement;
 mod stateful_set;
 mod workload;
 
-use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret};
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::Api;
 use kube::api::DynamicObject;
@@ -31,6 +32,7 @@ pub(crate) use publish::{LeaderView, Publisher};
 pub(crate) use quorum_check::QuorumCheck;
 pub(crate) use workload::WorkloadReader;
 
+use self::pods::SeatPod;
 use self::stateful_set::SeatSet;
 use crate::pod::config::Config;
 
@@ -38,7 +40,7 @@ use crate::pod::config::Config;
 #[derive(Clone, Debug)]
 pub(crate) struct Kubernetes {
     stateful_sets: Api<SeatSet>,
-    pods: Api<Pod>,
+    pods: Api<SeatPod>,
     config_maps: Api<ConfigMap>,
     secrets: Api<Secret>,
     slices: Api<EndpointSlice>,

@@ -37,6 +37,8 @@ pub(crate) struct Slices {
     pub(crate) own_terminating: bool,
     /// The pods of the other seats.
     pub(crate) peers: BTreeMap<Seat, PeerAddress>,
+    /// The seat of each address that DNS should give for a peer URL, in either IP family.
+    pub(crate) seats: BTreeMap<IpAddr, Seat>,
 }
 
 impl Kubernetes {
@@ -58,9 +60,9 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
     let names = config.names();
     let own = config.addresses();
     // The slices of the two Services are updated separately, and either may lag by 1 s.
-    let all = slices.iter().flat_map(|slice| &slice.endpoints);
-    let serving = all
-        .filter(|endpoint| serves(endpoint))
+    let serving = slices
+        .iter()
+        .flat_map(routed)
         .filter_map(|endpoint| endpoint.target_ref.as_ref());
     let highest = serving
         .clone()
@@ -74,6 +76,7 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
             .map_or(0, |(highest, own)| highest.saturating_sub(own)),
         own_terminating: false,
         peers: BTreeMap::new(),
+        seats: BTreeMap::new(),
     };
     let mut ranks = BTreeMap::new();
     let of_peers = |slice: &&EndpointSlice| {
@@ -90,6 +93,7 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
         let Some(address) = endpoint.addresses.first() else {
             continue;
         };
+        found.seats.extend(address.parse::<IpAddr>().map(|ip| (ip, Seat(seat))));
         if endpoint.hostname.as_deref() == Some(config.pod.as_str()) {
             if uid == Some(config.pod_uid.as_str()) && address.parse().is_ok_and(|ip| own.contains(&ip)) {
                 found.own = Endpoint::Published;
@@ -107,9 +111,13 @@ fn read(config: &Config, slices: &[EndpointSlice]) -> Slices {
     found
 }
 
-/// Whether the endpoint may get new clients. `ready` is of no use: the peer Service sets `publishNotReadyAddresses`.
-fn serves(endpoint: &SliceEndpoint) -> bool {
-    endpoint.conditions.as_ref().and_then(|c| c.serving).unwrap_or(true) && !is_terminating(endpoint)
+/// The endpoints that may get new clients. kube-proxy uses the terminating ones only if no other serves (`CategorizeEndpoints` in
+/// `pkg/proxy/topology.go`). `ready` is of no use: the peer Service sets `publishNotReadyAddresses`.
+fn routed(slice: &EndpointSlice) -> impl Iterator<Item = &SliceEndpoint> + Clone {
+    let serves = |endpoint: &&SliceEndpoint| endpoint.conditions.as_ref().and_then(|c| c.serving).unwrap_or(true);
+    let serving = slice.endpoints.iter().filter(serves);
+    let all_terminate = serving.clone().all(is_terminating);
+    serving.filter(move |endpoint| all_terminate || !is_terminating(endpoint))
 }
 
 fn is_terminating(endpoint: &SliceEndpoint) -> bool {
@@ -209,7 +217,7 @@ mod tests {
     #[test]
     fn services_send_no_new_clients_to_an_unready_or_terminating_pod() {
         let serves = |conditions: serde_json::Value| {
-            let mut slice = slice("IPv4", &[("c-0", "p", "10.0.0.5")]);
+            let mut slice = slice("IPv4", &[("c-0", "p", "10.0.0.5"), ("c-1", "u", "10.0.0.6")]);
             slice.endpoints[0].conditions = serde_json::from_value(conditions).unwrap();
             read(&config("10.0.0.5", ""), &[slice]).own_serves
         };
@@ -220,6 +228,15 @@ mod tests {
         ));
         assert!(!serves(json!({ "ready": true, "serving": true, "terminating": true })));
         assert!(!read(&config("10.0.0.5", ""), &[]).own_serves);
+    }
+
+    #[test]
+    fn services_fall_back_on_terminating_pods_that_serve() {
+        let mut slice = slice("IPv4", &[("c-0", "p", "10.0.0.5"), ("c-1", "u", "10.0.0.6")]);
+        for endpoint in &mut slice.endpoints {
+            endpoint.conditions = serde_json::from_value(json!({ "serving": true, "terminating": true })).unwrap();
+        }
+        assert!(read(&config("10.0.0.5", ""), &[slice]).own_serves);
     }
 
     #[test]

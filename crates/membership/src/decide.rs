@@ -22,7 +22,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     if observed.hook_waits {
         memory.hook_since.get_or_insert(now);
     } else {
-        memory.hook_since = None;
+        (memory.hook_since, memory.turn) = (None, None);
     }
     // An unreadable volume only prevents etcd from starting. A running etcd continues, and a pod without etcd may
     // terminate.

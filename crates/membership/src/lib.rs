@@ -32,7 +32,7 @@
 //!   decide ─┬─ starting/  etcd is not running ─┬─ bootstrap, join           no WAL
 //!           │                                  ├─ resume                    a WAL
 //!           │                                  └─ adoption, migration       data or members of another cluster
-//!           ├─ running/   etcd is running ─────┬─ leave                     the seat is unwanted, or its pod terminates
+//!           ├─ running/   etcd is running ─────┬─ leave, turn               the seat is unwanted, or its pod terminates
 //!           │                                  ├─ promote, learner_restart  the member is a learner
 //!           │                                  ├─ address                   its peer URL must change
 //!           │                                  ├─ housekeeping, replacement, retirement,

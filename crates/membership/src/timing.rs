@@ -46,6 +46,14 @@ pub const TIME_TO_DRAIN: Duration = Duration::from_secs(4);
 pub const TIME_TO_SETTLE: Duration = Duration::from_secs(20);
 /// How long the hook waits for a leadership transfer.
 pub const TIME_TO_HAND_OVER: Duration = Duration::from_secs(3);
+/// The part of the grace period that a voter keeps for a transfer, a drain and etcd's shutdown, however much it is needed.
+pub const TIME_TO_STOP: Duration = Duration::from_secs(15);
+/// A terminating voter does not wait for a pod that had been unready for this long when the hook began.
+pub const LONG_ABSENCE: Duration = Duration::from_secs(60);
+/// How long a terminating leader waits for an unready follower that the quorum does not need.
+pub const TIME_TO_RESTART: Duration = Duration::from_secs(30);
+/// How long a terminating voter waits for Kubernetes to create another seat's pod.
+pub const TIME_TO_RECREATE: Duration = Duration::from_secs(10);
 /// With several learner slots: how long a seat waits for a lower seat that has a pod to be added first.
 pub const TIME_TO_JOIN_FIRST: Duration = Duration::from_secs(3);
 /// How long a learner delays its start for lower learners, and its promotion for other seats to be added.

@@ -3,6 +3,7 @@
 
 mod accepted;
 mod confirm;
+mod deletion;
 mod elsewhere;
 mod etcd;
 mod failed_starts;
@@ -16,7 +17,8 @@ mod snapshot;
 mod unread;
 mod volume;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -70,6 +72,10 @@ pub(crate) struct Observer {
     hook_called_in: Option<LaunchId>,
     /// Whether the EndpointSlices have shown this pod as terminating, which is final.
     pod_terminating: bool,
+    /// When the pods were last read for this pod's deletion.
+    pods_read_at: Option<Time>,
+    /// The seat of each address in the EndpointSlices.
+    seats: BTreeMap<IpAddr, Seat>,
     /// The number of etcd exits that were processed.
     exits_seen: u64,
     /// The request limits of the cluster that is being migrated.
@@ -88,6 +94,8 @@ impl Observer {
             report_connections: ConnectionPool::default(),
             hook_called_in: None,
             pod_terminating: false,
+            pods_read_at: None,
+            seats: BTreeMap::new(),
             exits_seen: 0,
             old_limits: OldLimits::default(),
             old_users: OldUsers::default(),
@@ -107,6 +115,7 @@ impl Observer {
         let hint = *self.hint.borrow_and_update();
         note_hint(&mut member.observed, hint, changed);
         member.observed.replicas = self.ctx.workload.replicas();
+        self.observe_deletion(member).await;
         let at = self.ctx.now();
         let list = needs.iter().find_map(|need| match need {
             Need::List(cluster) => Some(*cluster),
@@ -122,6 +131,7 @@ impl Observer {
         member.observed.order_hinted = self.ctx.workload.has_order();
         member.observed.rollback_hinted = self.ctx.workload.has_rollback();
         self.observe_etcd(member, at, peers, list).await;
+        self.observe_links(member).await;
         self.check_new_learner(member).await;
         reset_failed_starts(member);
         self.observe_snapshot(member);
@@ -204,7 +214,7 @@ impl Observer {
                 self.ctx
                     .requests
                     .retain(|url| known.contains(url) || seat(url).is_some_and(|it| slices.peers.contains_key(&it)));
-                member.addresses = Some((at, slices.peers));
+                (member.addresses, self.seats) = (Some((at, slices.peers)), slices.seats);
             }
             Err(cause) => {
                 member.observed.endpoint.fail(at, cause.clone());

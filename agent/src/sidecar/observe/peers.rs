@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use hyper::Response;
+use hyper::body::Bytes;
 use muster_api::crd::status::SeatPhase;
 use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, REPORT_PORT};
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::protocol::transport::Transport;
 use muster_api::values::version::MinorVersion;
-use muster_membership::{AgentReport, ClusterId, MemberId, Peer, Reading, Reason, Seat, Time};
+use muster_membership::{AgentReport, ClusterId, MemberId, Peer, Reading, Reason, Seat, Stop, Time};
 use tokio::sync::Notify;
 
 use super::Observer;
@@ -103,6 +105,11 @@ impl Observer {
             foreign_revision: report.adoptable_revision,
             uptime_seconds: report.uptime_seconds,
             slow_disk: report.disk.is_some_and(|disk| disk.slow),
+            stop: match (report.terminating, report.awaits_turn) {
+                (_, true) => Stop::AwaitsTurn,
+                (true, false) => Stop::Imminent,
+                (false, false) => Stop::Unplanned,
+            },
         });
         merge_reading(&mut peer.agent, at, Some(report.map_err(|error| error.unread())));
         OtherSeat {
@@ -235,22 +242,33 @@ pub(crate) async fn read_report(
     host: &str,
     within: Duration,
 ) -> anyhow::Result<StatusReport> {
+    let answer = ask_agent(connections, config, host, "/status", within).await?;
+    anyhow::ensure!(answer.status() == 200, "{host}: {}", answer.status());
+    Ok(serde_json::from_slice(answer.body())?)
+}
+
+/// Requests a path from the agent at `host`, over TLS if the cluster uses it.
+pub(super) async fn ask_agent(
+    connections: &ConnectionPool,
+    config: &Config,
+    host: &str,
+    path: &str,
+    within: Duration,
+) -> anyhow::Result<Response<Bytes>> {
     let (plain, secure) = (format!("{host}:{AGENT_PORT}"), format!("{host}:{REPORT_PORT}"));
-    let over_tls = connections.get(&config.certificates, &secure, "/status", within);
+    let over_tls = connections.get(&config.certificates, &secure, path, within);
     // Reuse this connection too, because a draining pod would mistake each new one for a client.
     let none = Certificates::default();
-    let in_plain_text = connections.get(&none, &plain, "/status", within);
-    let answer = match config.certificates.transport() {
-        Transport::Plain => in_plain_text.await?,
-        Transport::Tls => over_tls.await?,
+    let in_plain_text = connections.get(&none, &plain, path, within);
+    match config.certificates.transport() {
+        Transport::Plain => in_plain_text.await,
+        Transport::Tls => over_tls.await,
         // Try both concurrently, so that an unresponsive port cannot use up the other's time.
         Transport::Both => {
             let (secure, plain) = tokio::join!(over_tls, in_plain_text);
-            secure.or(plain)?
+            secure.or(plain)
         }
-    };
-    anyhow::ensure!(answer.status() == 200, "{host}: {}", answer.status());
-    Ok(serde_json::from_slice(answer.body())?)
+    }
 }
 
 /// Reads the report of the agent of `seat`, whose pod the EndpointSlices have at `address`.
@@ -344,6 +362,7 @@ mod tests {
             disk: None,
             room: None,
             restarted_seconds_ago: None,
+            awaits_turn: false,
             adoptable_revision: None,
             highest_revision: None,
         }

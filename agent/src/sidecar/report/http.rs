@@ -1,6 +1,7 @@
 //! The agent's HTTP servers: one for `/status`, `/cluster`, `/metrics`, `/livez` and `/readyz`, and one with mutual TLS
-//! from which other agents read `/status`.
+//! from which other agents read `/status` and `/links`. Without TLS, they read both from the first.
 
+use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -12,6 +13,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::kubernetes::{LeaderView, Publisher};
+use crate::net::peer_links::{LINKS_PATH, PeerLinks};
 use crate::pod::certificates::Certificates;
 
 /// Serves the report, the metrics and the probes until the process exits.
@@ -26,7 +28,9 @@ pub(crate) async fn serve(
 ) -> std::io::Result<()> {
     let listener = TcpListener::bind(address).await?;
     let (seat, leader) = (publisher.seat.subscribe(), publisher.leader.subscribe());
-    tokio::spawn(muster_http::serve(listener, move |path| match path {
+    // Connections are kept open, because a draining pod would mistake each new one from another agent for a client.
+    let plain = async |stream| Ok::<_, Infallible>(stream);
+    tokio::spawn(muster_http::serve_over(listener, plain, move |path| match path {
         CLUSTER_PATH => cluster(seat.borrow().as_ref(), leader.borrow().as_ref()),
         _ => answer(path, &report, &registry),
     }));
@@ -57,6 +61,7 @@ pub(crate) async fn serve_report(
     };
     tokio::spawn(muster_http::serve_over(listener, secure, move |path| match path {
         "/status" => status(&report),
+        LINKS_PATH => links(),
         _ => Answer::text(StatusCode::NOT_FOUND, "not found; try /status"),
     }));
     Ok(())
@@ -77,10 +82,18 @@ fn status(report: &watch::Receiver<Option<StatusReport>>) -> Answer {
     }
 }
 
+fn links() -> Answer {
+    ok(
+        JSON,
+        serde_json::json!(PeerLinks::read().map(|links| links.reached)).to_string(),
+    )
+}
+
 fn answer(path: &str, report: &watch::Receiver<Option<StatusReport>>, registry: &Registry) -> Answer {
     match path {
         "/livez" | "/readyz" => Answer::text(StatusCode::OK, "ok"),
         "/status" => status(report),
+        LINKS_PATH => links(),
         "/metrics" => {
             let mut text = String::new();
             match prometheus_client::encoding::text::encode(&mut text, registry) {

@@ -18,7 +18,7 @@ use muster_api::values::version::MinorVersion;
 use muster_membership::Action;
 use muster_membership::sickness::Finding;
 use muster_membership::{
-    ClusterId, Decision, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase, Reason, Time,
+    ClusterId, Decision, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase, Reason, Time, Turn,
     Workload, timing,
 };
 use tokio::sync::watch;
@@ -258,6 +258,7 @@ impl Reporter {
                 _ => None,
             },
             terminating: member.observed.container_ends,
+            awaits_turn: member.memory.turn == Some(Turn::Awaited),
             version: member.release.version.clone(),
             log_version: log_version(member).map(str::to_owned),
             snapshot_bytes: bytes_received(

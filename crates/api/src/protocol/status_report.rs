@@ -14,8 +14,8 @@ pub const CLUSTER_PATH: &str = "/cluster";
 ///
 /// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,
 /// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds`, `settled_voters`,
-/// `disk`, `room`, `restarted_seconds_ago` and the reason `DiskStalled`, and they compare `data_hashes`. The other fields are
-/// informational, so a report from another release is valid without them.
+/// `disk`, `room`, `restarted_seconds_ago`, `terminating`, `awaits_turn` and the reason `DiskStalled`, and they compare
+/// `data_hashes`. The other fields are informational, so a report from another release is valid without them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StatusReport {
@@ -67,6 +67,9 @@ pub struct StatusReport {
     /// True if the pod is being deleted.
     #[serde(default)]
     pub terminating: bool,
+    /// True if the terminating member keeps serving until its turn to stop.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_turn: bool,
     /// etcd's version.
     #[serde(default)]
     pub version: String,
@@ -304,6 +307,7 @@ mod tests {
                 message: String::new(),
             }),
             restarted_seconds_ago: None,
+            awaits_turn: false,
             room: Some(RoomReport::default()),
             adoptable_revision: None,
             highest_revision: None,

@@ -1,4 +1,4 @@
-//! The exhaustive search of the small models, for recoveries and rollbacks: every state, and a fair run from each.
+//! The exhaustive search of the small models, for recoveries, rollbacks and turns: every state, and a fair run from each.
 
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet, VecDeque};

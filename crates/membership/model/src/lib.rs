@@ -23,6 +23,7 @@ pub mod search;
 pub mod state;
 pub mod steps;
 pub mod time;
+pub mod turns;
 pub mod view;
 pub mod walk;
 

@@ -189,6 +189,8 @@ impl View {
             version_gap: None,
             limit_gap: None,
             lacks_etcdutl: false,
+            // Turns have a model of their own.
+            deletion: None,
             retires: false,
             database: 0,
             local: self.local.map_or_else(failed, |s| Reading::saw(NOW, self.status(s))),
@@ -319,6 +321,7 @@ impl View {
                     foreign_revision: None,
                     uptime_seconds: None,
                     slow_disk: false,
+                    stop: core::Stop::Unplanned,
                     learner_places: match self.places {
                         // Seat 0 runs etcd 3.5, which has one slot whatever its agent reports.
                         Places::Mixed => core::LEARNER_PLACES,

@@ -12,7 +12,7 @@
 //! 5. Stop etcd gracefully if the quorum allows it ([`quorum::may_end`]), so that no client request fails.
 //! 6. Remove the member, write a tombstone to the volume, and release the hook.
 //!
-//! On any other termination, [`stay_member`] transfers leadership, drains clients and keeps the member.
+//! On any other termination, [`stay_member`] waits for its [`turn`], transfers leadership, drains clients and keeps the member.
 //!
 //! # Guarantees
 //!
@@ -30,6 +30,7 @@ use std::time::Duration;
 
 use muster_reasons::Reason;
 
+use super::turn;
 use crate::quorum;
 use crate::starting::resume;
 use crate::timing::{
@@ -39,7 +40,7 @@ use crate::timing::{
 use crate::transferee::{self, Transferee};
 use crate::types::{
     Action, Demand, Draft, EtcdStatus, Freshness, Identity, Launcher, Live, MemberId, MemberList, Memory, Need,
-    Observed, Peer, Phase, Seat, Time, Wanted, Workload,
+    Observed, Peer, Phase, Seat, Stop, Time, Turn, Wanted, Workload,
 };
 
 /// The actions that follow the removal of this seat's member.
@@ -73,6 +74,7 @@ pub(crate) fn leave(observed: &Observed, status: &EtcdStatus, memory: &mut Memor
     };
     match workload.demand(observed.me.seat) {
         Demand::Unwanted(wanted) => {
+            memory.turn = None;
             let is_held = memory.draining_since.is_some_and(|since| now.since(since) < DRAIN_HOLD);
             let drains = is_held || is_removable(observed, status, wanted, now);
             if drains {
@@ -121,10 +123,17 @@ fn serving_phase(status: &EtcdStatus) -> Phase {
 }
 
 /// Handles a termination that is not a scale-down: transfers leadership, drains clients, and releases the hook.
-fn stay_member(observed: &Observed, status: &EtcdStatus, workload: Workload, memory: &Memory, now: Time) -> Draft {
-    let lasted = memory.hook_since.map_or(Duration::ZERO, |since| now.since(since));
+fn stay_member(observed: &Observed, status: &EtcdStatus, workload: Workload, memory: &mut Memory, now: Time) -> Draft {
+    if let Some(draft) = turn::hold(observed, status, workload, memory, now) {
+        return draft;
+    }
+    let since = match memory.turn {
+        Some(Turn::Taken(at) | Turn::Skipped(at)) => Some(at),
+        _ => memory.hook_since,
+    };
+    let lasted = since.map_or(Duration::ZERO, |since| now.since(since));
     let others_serve = match others_serve(observed, status, workload, now) {
-        Ok(others_serve) => others_serve,
+        Ok(others_serve) => others_serve || matches!(memory.turn, Some(Turn::Taken(_))),
         Err(read) => return read,
     };
     let drained = !others_serve || is_drained(observed, lasted);
@@ -146,11 +155,14 @@ fn stay_member(observed: &Observed, status: &EtcdStatus, workload: Workload, mem
             Draft::wait(serving_phase(status), Reason::PodEnding, why, BUSY_INTERVAL).reading([Need::Peers])
         }
     };
+    if let Some(Turn::Skipped(_)) = memory.turn {
+        draft.why.push_str("; it cannot wait for the other members any longer");
+    }
     draft.drains = others_serve;
     draft
 }
 
-/// Whether clients can, or may be able to, move to another pod. If this is the only pod or all are terminating, it
+/// Whether clients can, or may be able to, move to another pod. If this is the only pod or all stop at once, it
 /// should stay ready: Services then keep sending clients to a terminating pod as long as it is ready. `Err` requests
 /// reads.
 fn others_serve(observed: &Observed, status: &EtcdStatus, workload: Workload, now: Time) -> Result<bool, Draft> {
@@ -350,7 +362,7 @@ fn higher_leaving_seats(
         .collect()
 }
 
-/// Chooses the next leader among the live voters of wanted seats.
+/// Chooses the next leader among the live voters of wanted seats. One that awaits its turn to stop is the last resort.
 fn successor(
     observed: &Observed,
     status: &EtcdStatus,
@@ -360,26 +372,28 @@ fn successor(
 ) -> Option<MemberId> {
     let Identity { member: me, cluster } = status.identity;
     let ours = Some(list).filter(|list| list.cluster == cluster);
-    let candidates: Vec<Transferee> = (ours.into_iter())
-        .flat_map(MemberList::voters)
-        .filter(|(id, _)| **id != me)
-        .filter_map(|(id, member)| {
-            Some((
-                member.seat?,
-                observed.status_of(Identity { member: *id, cluster }, now)?,
-            ))
-        })
-        .filter(|(seat, answer)| wanted.wants(*seat) && !observed.pod_is_terminating(*seat, now) && !answer.learner)
-        .map(|(seat, answer)| {
-            let report = observed.report_of(seat, now);
-            Transferee {
-                id: answer.identity.member,
-                follows: answer.leader == Some(me),
-                applied: answer.applied,
-                uptime_seconds: report.and_then(|report| report.uptime_seconds),
-                slow_disk: report.is_some_and(|report| report.slow_disk),
-            }
-        })
-        .collect();
-    transferee::choose(&candidates)
+    let candidates = |stop: Stop| -> Vec<Transferee> {
+        (ours.into_iter())
+            .flat_map(MemberList::voters)
+            .filter(|(id, _)| **id != me)
+            .filter_map(|(id, member)| {
+                Some((
+                    member.seat?,
+                    observed.status_of(Identity { member: *id, cluster }, now)?,
+                ))
+            })
+            .filter(|(seat, answer)| wanted.wants(*seat) && observed.stop_of(*seat, now) == stop && !answer.learner)
+            .map(|(seat, answer)| {
+                let report = observed.report_of(seat, now);
+                Transferee {
+                    id: answer.identity.member,
+                    follows: answer.leader == Some(me),
+                    applied: answer.applied,
+                    uptime_seconds: report.and_then(|report| report.uptime_seconds),
+                    slow_disk: report.is_some_and(|report| report.slow_disk),
+                }
+            })
+            .collect()
+    };
+    transferee::choose(&candidates(Stop::Unplanned)).or_else(|| transferee::choose(&candidates(Stop::AwaitsTurn)))
 }

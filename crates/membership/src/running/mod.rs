@@ -2,7 +2,7 @@
 //!
 //! A step of a [`recovery`] comes first. Otherwise, if etcd responds, the first of these that applies decides:
 //!
-//! 1. [`leave`]: the seat is unwanted, or its pod is terminating.
+//! 1. [`leave`]: the seat is unwanted, or its pod is terminating and stops in its [`turn`].
 //! 2. [`promote`]: the member is a learner.
 //! 3. [`outage`]: there is no leader.
 //! 4. Work on behalf of the cluster: [`replacement`], [`birth_record`], [`publication`], [`housekeeping`] and
@@ -25,13 +25,14 @@ mod publication;
 pub(crate) mod refused_removals;
 pub(crate) mod replacement;
 mod retirement;
+mod turn;
 
 use std::time::Duration;
 
 use muster_reasons::Reason;
 
 use crate::recovery::{self, etcdutl};
-use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_END, TURN_INTERVAL};
+use crate::timing::{BUSY_INTERVAL, FRESHNESS, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_END, TURN_INTERVAL};
 use crate::types::{Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Workload};
 
 /// Decides while etcd is running.
@@ -60,7 +61,10 @@ pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Dr
 /// seat is unwanted.
 fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
     let stays = |workload: &Workload| !matches!(workload.demand(observed.me.seat), Demand::Unwanted(_));
+    // One slow response must not end the wait for a turn.
+    let is_brief = (observed.local.seen.as_ref()).is_some_and(|(at, _)| now.since(*at) < FRESHNESS);
     if memory.hook_since.is_some_and(|since| now.since(since) > RETRY_INTERVAL)
+        && !(is_brief && observed.deletion.is_some())
         && (observed.workload.fresh(now).is_some_and(stays) || leave::is_deleted(observed, now))
     {
         return Draft::act(

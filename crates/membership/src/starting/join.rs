@@ -20,7 +20,7 @@ use crate::starting::{join_order, migration};
 use crate::timing::{ASK_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TURN_INTERVAL};
 use crate::types::{
     Action, ArchiveReason, ClusterId, Draft, Endpoint, Freshness, Identity, Member, MemberId, MemberList, Memory, Need,
-    Observed, Phase, StartPlan, Time, Unread, Wanted, either,
+    Observed, Phase, StartPlan, Stop, Time, Unread, Wanted, either,
 };
 use crate::{advice, quorum, recovery};
 
@@ -234,7 +234,9 @@ fn remove_old(
         let why = format!("this seat's member {old} lost its volume; cannot check the other members: {clause}");
         wait(reason, why, RETRY_INTERVAL).reading(again)
     })?;
-    quorum::may_remove(list, &observed.staying(list, wanted, now), wanted, old).map_err(|why| {
+    // A terminating voter that awaits its turn counts, because it waits for this very seat.
+    let stops = |seat| wanted.wants(seat) && observed.stop_of(seat, now) == Stop::Imminent;
+    quorum::may_remove(list, &observed.live_without(list, now, stops), wanted, old).map_err(|why| {
         let why = format!("this seat's member {old} lost its volume but cannot be removed yet: {why}");
         wait(Reason::QuorumAtRisk, why, RETRY_INTERVAL).reading(again)
     })?;

@@ -89,6 +89,19 @@ pub struct OrderWatch {
     pub silent_since: Option<Time>,
 }
 
+/// The progress of a terminating voter towards its turn to stop.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Turn {
+    /// It keeps serving. The agent reports this state, and only this one, as [`Stop::AwaitsTurn`](crate::Stop::AwaitsTurn).
+    Awaited,
+    /// It claimed its turn at this time, and needs a later read of the other seats.
+    Claimed(Time),
+    /// At this time, such a read showed that a quorum remains.
+    Taken(Time),
+    /// At this time it gave up, because waiting would not save the quorum.
+    Skipped(Time),
+}
+
 /// The state between two decisions. The agent passes it back unchanged, except for `pruned`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
@@ -103,6 +116,8 @@ pub struct Memory {
     pub ended_for_successor: bool,
     /// Since when the preStop hook has been waiting.
     pub hook_since: Option<Time>,
+    /// This voter's turn to stop, while the hook waits.
+    pub turn: Option<Turn>,
     /// The current wait, for the backoff.
     pub wait: Option<Wait>,
     /// Whether older archives were pruned since the launcher last waited for a plan. The agent sets this once it has

@@ -12,11 +12,12 @@ pub use action::{Action, ArchiveReason, Phase, StartPlan};
 pub use decision::{Answer, Decision, Need, OrderState};
 pub(crate) use decision::{Draft, either};
 pub use ids::{ClusterId, MemberId, Seat, Time, founding_cluster_id, founding_member_id, founding_urls};
-pub use memory::{Attempts, LearnerWatch, Line, Memory, OrderWatch, Wait};
+pub use memory::{Attempts, LearnerWatch, Line, Memory, OrderWatch, Turn, Wait};
 pub(crate) use observed::Demand;
 pub use observed::{
-    AgentReport, Birth, BirthPhase, Disk, Endpoint, EtcdStatus, FailedStarts, FirstStart, Freshness, Identity,
-    Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Preparation, Prepared, Published, Reading,
-    Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Unread, VersionGap, Wanted, Workload,
+    Absence, AgentReport, Birth, BirthPhase, Deletion, Disk, Endpoint, EtcdStatus, FailedStarts, FirstStart, Freshness,
+    Identity, Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer, Preparation, Prepared,
+    Published, Reading, Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Stop, Unread,
+    VersionGap, Wanted, Workload,
 };
 pub use rollback_step::RollbackStep;

@@ -52,11 +52,12 @@
 //! time: +5s | +5s, nothing read since | +60s, looking all the while
 //! ```
 //!
-//! [`rollback`] has the lines about a rollback.
+//! [`rollback`] has the lines about a rollback, and [`deletion`] those about the pod's deletion.
 //!
 //! Every read also accepts `no answer`, `refused some words`, `unreadable some words`, and `unknown`
 //! (never read).
 
+mod deletion;
 mod parse;
 mod rollback;
 mod show;
@@ -167,6 +168,7 @@ impl Scene {
             "list" => o.list = reading(value, list)?,
             "own list" => (o.local_list, o.local_list_index) = (Some(list(value)?), Some(100)),
             "rollback" | "progress" => rollback::change(o, key, value)?,
+            "grace" | "absent" | "links" => deletion::change(o, key, value, self.now)?,
             "refusal" => o.refusal = (value != "none").then(|| value.to_owned()),
             "removal refused" => o.removal_refused_at = (value == "now").then_some(self.now),
             "clients" => o.drained = clients(value)?,

@@ -226,6 +226,7 @@ fn report(has_data: bool) -> AgentReport {
         foreign_revision: None,
         uptime_seconds: None,
         slow_disk: false,
+        stop: Stop::Unplanned,
     }
 }
 
@@ -247,6 +248,8 @@ pub(super) fn peer(value: &str) -> Result<Peer, String> {
             _ if word.starts_with("up ") => {
                 agent.get_or_insert_with(|| report(true)).uptime_seconds = Some(number(&word["up ".len()..])?);
             }
+            "awaits its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::AwaitsTurn,
+            "claims its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::Imminent,
             "slow disk" => agent.get_or_insert_with(|| report(true)).slow_disk = true,
             "agent cut off" => {
                 agent = Some(AgentReport {

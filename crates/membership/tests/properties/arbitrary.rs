@@ -295,6 +295,7 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         peers: c.reading(|c| c.peers(seat, leader)),
         retires: c.rarely(4),
         database: u64::from(c.up_to(9)) << 27,
+        deletion: None,
         lacks_etcdutl: bytes.last().is_some_and(|byte| byte % 8 == 7),
         ..Observed::nothing_yet(me(seat), "t".into())
     };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use muster_membership::{
     AgentReport, Birth, BirthPhase, ClusterId, Disk, Endpoint, EtcdStatus, Identity, Launcher, Me, Member, MemberId,
-    MemberList, Observed, Peer, Reading, Rollback, Seat, Time, Unread, Wanted, Workload, founding_cluster_id,
+    MemberList, Observed, Peer, Reading, Rollback, Seat, Stop, Time, Unread, Wanted, Workload, founding_cluster_id,
 };
 
 use super::{OLD, Record, SEATS, World};
@@ -161,6 +161,7 @@ impl World {
                 cut_off: false,
                 foreign_revision: None,
                 uptime_seconds: None,
+                stop: Stop::Unplanned,
                 slow_disk: false,
                 learner_places: 1,
                 beyond_3_5: false,

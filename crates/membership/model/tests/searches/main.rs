@@ -4,3 +4,4 @@ mod healing;
 mod model;
 mod recovery;
 mod rollback;
+mod turns;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{AgentReport, EtcdStatus, Identity, MemberList, Observed, Wanted};
+use super::{AgentReport, EtcdStatus, Identity, MemberList, Observed, Stop, Wanted};
 use crate::types::ids::{ClusterId, MemberId, Seat, Time};
 
 /// The live members of a cluster.
@@ -58,11 +58,15 @@ impl Observed {
     /// quorum check.
     #[must_use]
     pub(crate) fn staying(&self, list: &MemberList, wanted: Wanted, now: Time) -> Live {
+        self.live_without(list, now, |seat| {
+            wanted.wants(seat) && self.pod_is_terminating(seat, now)
+        })
+    }
+
+    /// Like [`Self::live`], but the members of the seats that `stop` do not count toward the quorum.
+    pub(crate) fn live_without(&self, list: &MemberList, now: Time, stop: impl Fn(Seat) -> bool) -> Live {
         let mut live = self.live(list.cluster, now);
-        let ends = |id: &MemberId| {
-            let seat = list.members.get(id).and_then(|member| member.seat);
-            seat.is_some_and(|seat| wanted.wants(seat) && self.pod_is_terminating(seat, now))
-        };
+        let ends = |id: &MemberId| list.members.get(id).and_then(|member| member.seat).is_some_and(&stop);
         live.following_one_leader.retain(|id| !ends(id));
         live
     }
@@ -82,6 +86,14 @@ impl Observed {
     #[must_use]
     pub fn pod_is_gone(&self, seat: Seat, now: Time) -> bool {
         seat != self.me.seat && self.peers.fresh(now).is_some_and(|peers| !peers.contains_key(&seat))
+    }
+
+    /// Whether the etcd of another seat is about to stop. An agent that is silent, or of an earlier release, awaits no turn.
+    pub(crate) fn stop_of(&self, seat: Seat, now: Time) -> Stop {
+        match self.report_of(seat, now).map(|report| report.stop).unwrap_or_default() {
+            Stop::Unplanned if self.pod_is_terminating(seat, now) => Stop::Imminent,
+            reported => reported,
+        }
     }
 
     /// Whether a fresh read shows that the pod of `seat` is terminating.

@@ -1,5 +1,6 @@
 //! The core's input: everything that one agent has observed. Values from the network are timestamped [`Reading`]s.
 
+mod deletion;
 mod demand;
 mod live;
 mod members;
@@ -8,6 +9,7 @@ mod rollback;
 
 use std::collections::BTreeMap;
 
+pub use deletion::{Absence, Deletion, Stop};
 pub(crate) use demand::Demand;
 pub use demand::{Order, Wanted, Workload};
 pub use live::Live;
@@ -197,7 +199,7 @@ pub struct EtcdStatus {
 }
 
 /// What another seat's agent reports about itself.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct AgentReport {
     /// Whether its volume holds data, or is bound to a member.
     pub has_data: bool,
@@ -220,6 +222,8 @@ pub struct AgentReport {
     pub uptime_seconds: Option<u64>,
     /// Whether its disk is slow, so that leadership should go to another member.
     pub slow_disk: bool,
+    /// Whether its etcd is about to stop.
+    pub stop: Stop,
 }
 
 /// Another seat's pod.
@@ -311,6 +315,8 @@ pub struct Observed {
     /// Whether the etcd container is about to stop: the hook has run since it started, even if it was released, or the
     /// pod is terminating.
     pub container_ends: bool,
+    /// The pod's deletion, while the hook waits. `None` if only the container stops, or no pod can replace this one.
+    pub deletion: Option<Deletion>,
     /// The seat's volume.
     pub disk: Disk,
     /// The etcd container.
@@ -412,6 +418,7 @@ impl Observed {
             listed_at: None,
             hook_waits: false,
             container_ends: false,
+            deletion: None,
             disk: Disk::default(),
             launcher: Launcher::Absent,
             lacks_etcdutl: false,

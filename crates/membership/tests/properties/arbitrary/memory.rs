@@ -48,6 +48,7 @@ pub(crate) fn memory() -> impl Strategy<Value = Memory> {
         Memory {
             leaving_since: c.rarely(6).then(|| c.since()),
             switch: None,
+            turn: None,
             draining_since: None,
             ended_to_leave: c.rarely(6),
             ended_for_successor: c.rarely(2),
