@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Error, Result};
+use anyhow::{Context as _, Error, Result, bail};
+use futures::future::join_all;
 use muster_api::crd::leader_change::LeaderChange;
 use muster_membership::Identity;
 use muster_membership::leader_change::{self, RaftMessage, RaftStatus, Responder};
@@ -10,6 +11,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::context::Context;
 use crate::etcd::{Failure, PeerPort};
+use crate::net::peer_links::PeerLinks;
 
 /// The timeout of each stage. After the step-down, etcd's own election is due by then.
 const STAGE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -20,6 +22,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(3);
 const DELIVERY_TIME: Duration = Duration::from_millis(15);
 /// The maximum wait for those entries.
 const LONGEST_DELIVERY: Duration = Duration::from_millis(700);
+/// The interval at which etcd dials a peer again.
+const REDIAL_TIME: Duration = Duration::from_millis(100);
 
 /// A planned transfer. The URLs are client URLs.
 #[derive(Debug, Clone, Copy)]
@@ -61,6 +65,7 @@ impl<'a> Transfer<'a> {
 
     async fn step_down(self) -> Result<SteppedDown<'a>> {
         let successor_url = self.successor_url.context("the successor is not responding")?;
+        self.check_links().await?;
         let (message, leader, successor) = stage("reading both members", self.prepare(successor_url)).await?;
         let sent = Instant::now();
         stage("asking the leader to step down", leader.send(&message)).await?;
@@ -70,6 +75,38 @@ impl<'a> Transfer<'a> {
             successor,
             sent,
         })
+    }
+
+    /// Checks that the leader has reached every voter that responds. Any other sends by POST instead of a stream, where a few
+    /// forwarded writes would block its votes until the old leader knows a new one (`rafthttp/pipeline.go`).
+    async fn check_links(self) -> Result<()> {
+        let ctx = self.ctx;
+        if self.leader_url != ctx.local_url() {
+            bail!("the leader runs in another pod");
+        }
+        let slices = stage("listing the pods", async { Ok(ctx.api.read_slices().await?) }).await?;
+        // A stream can still be dialing an old address when etcd's other connections have found the new one.
+        let dials_stale = |links: PeerLinks| links.dialed.iter().any(|ip| !slices.seats.contains_key(ip));
+        let began = Instant::now();
+        while began.elapsed() < STAGE_TIMEOUT && PeerLinks::read().is_some_and(dials_stale) {
+            sleep(REDIAL_TIME).await;
+        }
+        let links = PeerLinks::read().context("cannot read the pod's sockets")?;
+        let unreached = (slices.peers.iter())
+            .filter(|(seat, _)| !links.reached.iter().any(|ip| slices.seats.get(ip) == Some(seat)));
+        let voters = unreached.map(|(seat, pod)| async move {
+            let status = ctx
+                .etcd
+                .raft_status(&ctx.client_url(pod), STAGE_TIMEOUT / 2)
+                .await
+                .ok()?
+                .status;
+            (status.identity.cluster == self.successor.cluster && !status.learner).then_some(*seat)
+        });
+        match join_all(Vec::from_iter(voters)).await.into_iter().flatten().next() {
+            Some(seat) => bail!("the leader has not reached {} at its peer URL", ctx.names.pod(seat.0)),
+            None => Ok(()),
+        }
     }
 
     /// Decides the first step, and connects to both peer ports, so that a closed one is found while there still is a leader.
