@@ -1,126 +1,70 @@
-//! Decides whether a cluster of the etcd chart can take a change. Pure.
+//! Decides whether a change leaves the quorum and the copies of the data no worse off. Pure.
+//!
+//! The cluster need not be healthy, because the change may be its repair.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
-use clap::Args;
 use k8s_openapi::api::core::v1::Pod;
-use muster_api::gate::{Act, Copies, Facts, Holders, Permit, PodFacts, PvcFacts};
-use muster_api::protocol::birth::{BirthRecord, Founding, key};
-use muster_api::protocol::status_report::{Quorum, SeatPhase, StatusReport};
+use muster_api::gate::{Act, Copies, Facts, Holders, Permit, PodFacts};
+use muster_api::protocol::birth::key;
+use muster_api::protocol::status_report::StatusReport;
+use muster_api::reasons::cure::{Cure, Installer};
 use muster_api::values::flags::{self, Target, allowed};
 use muster_api::values::version::{MinorVersion, Version};
 use muster_api::{EtcdClusterStatus, Names};
 
-use muster_api::reasons::cure::Installer;
+use self::Kind::{Impossible, Risky, Unhealthy};
+use super::facts::{Change, Found, FoundPod};
+use super::votes::Votes;
 
-/// The release that Helm is about to apply.
-#[derive(Debug, Clone, Args)]
-pub(super) struct Change {
-    /// The new number of members.
-    #[arg(long)]
-    pub(super) replicas: u32,
-    /// Digest of the new pod template.
-    #[arg(long)]
-    pub(super) template: String,
-    /// Digest of the new PVC template.
-    #[arg(long)]
-    pub(super) storage: String,
-    /// The data is in the pods.
-    #[arg(long)]
-    pub(super) ephemeral: bool,
-    /// The new pods use TLS.
-    #[arg(long)]
-    pub(super) tls: bool,
-    /// The new pods have root's password.
-    #[arg(long)]
-    pub(super) password: bool,
-    /// The new etcd version.
-    #[arg(long)]
-    pub(super) etcd_version: Version,
-    /// The image is the etcd project's own.
-    #[arg(long)]
-    pub(super) upstream: bool,
-    /// A flag of the new etcd.
-    #[arg(long = "etcd-option", allow_hyphen_values = true)]
-    pub(super) options: Vec<String>,
+/// Why the change must not be made.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Refusal {
+    pub(super) kind: Kind,
+    /// A clause.
+    pub(super) cause: String,
+    /// Steps that make the same change safely.
+    pub(super) cure: Option<Cure>,
 }
 
-/// The objects with the cluster's names.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Found {
-    pub(super) set: Option<FoundSet>,
-    /// Whether the StatefulSet or a pod lacks the cluster's label.
-    pub(super) is_foreign: bool,
-    pub(super) record: Option<BirthRecord>,
-    pub(super) pods: BTreeMap<u32, FoundPod>,
-    pub(super) pvcs: BTreeMap<u32, PvcFacts>,
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// The change may become possible within moments.
+    Unhealthy,
+    /// It costs the quorum or data, which an administrator may accept.
+    Risky,
+    /// It cannot work.
+    Impossible,
 }
 
-/// The StatefulSet.
-#[derive(Debug, Clone, Default)]
-pub(super) struct FoundSet {
-    pub(super) replicas: u32,
-    /// Whether an EtcdCluster owns it.
-    pub(super) is_operated: bool,
-    /// Whether another field manager has changed the pod spec. Helm would revert that, even if the digest is the same.
-    pub(super) is_edited: bool,
-    pub(super) uid: String,
-    /// The digests that the last release wrote.
-    pub(super) template: Option<String>,
-    pub(super) storage: Option<String>,
-    /// The revision that all pods last had, and that of the template.
-    pub(super) current_revision: Option<String>,
-    pub(super) update_revision: Option<String>,
-}
-
-/// A seat's pod.
-#[derive(Debug, Clone, Default)]
-pub(super) struct FoundPod {
-    pub(super) facts: PodFacts,
-    pub(super) revision: Option<String>,
-    /// Whether the etcd container is not running, or has exited recently.
-    pub(super) fails: bool,
-    /// Whether the agent container is reported as running but does not respond, as on a lost node.
-    pub(super) is_unreachable: bool,
-    /// The etcd version in its image's tag.
-    pub(super) version: Option<Version>,
-    pub(super) has_password: bool,
-    /// `None` if its agent does not respond.
-    pub(super) report: Option<StatusReport>,
-}
-
-impl FoundPod {
-    fn has_leader(&self) -> bool {
-        self.report.as_ref().is_some_and(|report| report.quorum == Quorum::Ok)
+impl Kind {
+    pub(super) fn because(self, cause: impl Into<String>) -> Refusal {
+        Refusal {
+            kind: self,
+            cause: cause.into(),
+            cure: None,
+        }
     }
 }
 
-/// Why the change must not be made, as a clause.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Refusal {
-    /// It may become possible within moments.
-    Unhealthy(String),
-    /// It costs the quorum or data, which an administrator may accept.
-    Risky(String),
-    /// It cannot work.
-    Impossible(String),
+impl Refusal {
+    fn with(self, cure: Option<Cure>) -> Self {
+        Self { cure, ..self }
+    }
 }
 
 /// # Errors
 /// The first reason against the change.
 pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
-    found.fits(names, change).map_err(Refusal::Impossible)?;
+    found.fits(names, change).map_err(|cause| Impossible.because(cause))?;
+    found.keeps_storage(change)?;
     found.takes_version(change)?;
     let replicas = found.replicas();
     let serves = found.pods.values().any(|pod| pod.facts.ready);
     let is_stuck = found.is_stuck(change);
-    // A new StatefulSet does not adopt a terminating pod, and creates no later one while that has its name.
-    if let Some((seat, _)) = found.pods.iter().find(|(_, pod)| is_stuck && pod.facts.terminating) {
-        let cause = format!(
-            "{} is terminating (if its node is lost for good, delete that Node)",
-            names.pod(*seat)
-        );
-        return Err(Refusal::Unhealthy(cause));
+    if is_stuck {
+        found.can_restart(names, change)?;
     }
     // A cluster that is hibernated, or has never started, has nothing to lose.
     if replicas == 0 || !(found.is_formed() || serves || is_stuck && !found.is_new()) {
@@ -131,49 +75,28 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
             true => "deletes the data, because persistence is disabled",
             false => "stops all members",
         };
-        return Err(Refusal::Risky(format!("replicaCount 0 {cost}")));
+        return Err(Risky.because(format!("replicaCount 0 {cost}")));
     }
-    if !change.password
-        && found
-            .pods
-            .values()
-            .any(|pod| pod.has_password && (pod.facts.ready || !serves))
-    {
-        return Err(Refusal::Risky(
+    // An agent that cannot start may lack the password's Secret.
+    let needs_password = |pod: &FoundPod| pod.has_password && (pod.facts.ready || !serves && !pod.awaits_agent());
+    if !change.password && found.pods.values().any(needs_password) {
+        return Err(Risky.because(
             "authentication would stay enabled, and the agents would have no password: keep auth.rbac.create, or run \
-             `etcdctl --user root:PASSWORD auth disable` after the upgrade"
-                .into(),
+             `etcdctl --user root:PASSWORD auth disable` after the upgrade",
         ));
     }
-    let rolls = found.rolls(change);
-    let replaces = found.replaces_pods(change);
-    // A parent chart must be able to ship its own changes while a member is down.
-    if !replaces && change.replicas == replicas {
+    // A parent chart must be able to ship its own changes at any time.
+    if !found.replaces_pods(change) && change.replicas == replicas {
         return Ok(());
     }
-    let replaced = if replaces && change.replicas == replicas && found.is_stalled(names) {
-        // Kubernetes continues with the next pod only when this one is ready.
-        replicas - 1..replicas
-    } else if is_stuck && change.replicas == replicas {
-        // There is no quorum left to lose, and the release may fix the outage.
-        found.keeps_minor_version(change)?;
-        0..replicas
-    } else {
-        found.is_healthy(names).map_err(Refusal::Unhealthy)?;
-        0..if replaces { replicas } else { 0 }
-    };
-    if rolls && change.replicas < replicas {
-        return Err(Refusal::Risky(format!(
-            "going from {replicas} members to {} while pods are replaced could cost the quorum: change replicaCount in \
-             an upgrade of its own",
-            change.replicas
-        )));
+    found.is_settled(names)?;
+    found.keeps_minor_version(change)?;
+    found.takes_size(names, change)?;
+    match is_stuck {
+        // There is no quorum left to lose, so all pods restart at once.
+        true => (0..replicas).try_for_each(|seat| found.permits(names, change, Act::EndPod(seat), 0..0)),
+        false => found.takes_rollout(names, change),
     }
-    let resize = Act::Resize {
-        replicas: change.replicas,
-        wanted: change.replicas,
-    };
-    found.permits(names, change, replaced.map(Act::EndPod).chain([resize]))
 }
 
 /// The pods to delete for a change that [`decide`] has allowed. `None` if Kubernetes can roll it out, or if deleting
@@ -182,7 +105,7 @@ pub(super) fn pods_to_restart(names: &Names, found: &Found, change: &Change) -> 
     if change.ephemeral || !found.is_stuck(change) {
         return None;
     }
-    let copies = found.copies(names, change.ephemeral);
+    let copies = found.copies(names, change.ephemeral, 0..0);
     // A pod on a lost node would never finish terminating. The new StatefulSet adopts it.
     let reachable = found.pods.iter().filter(|(_, pod)| !pod.is_unreachable);
     reachable
@@ -191,65 +114,6 @@ pub(super) fn pods_to_restart(names: &Names, found: &Found, change: &Change) -> 
 }
 
 impl Found {
-    /// Whether the release may replace the pods: it changes their template, or Helm reverts somebody's edit of it.
-    fn replaces_pods(&self, change: &Change) -> bool {
-        self.rolls(change) || self.set.as_ref().is_some_and(|set| set.is_edited)
-    }
-
-    /// Whether the release changes the pod template.
-    fn rolls(&self, change: &Change) -> bool {
-        self.set.as_ref().and_then(|set| set.template.as_ref()) != Some(&change.template)
-    }
-
-    /// The current replicas. Pods can outlive their StatefulSet.
-    fn replicas(&self) -> u32 {
-        let staying = self.pods.iter().filter(|(_, pod)| !pod.facts.terminating);
-        let of_pods = || staying.map(|(seat, _)| seat + 1).max().unwrap_or(0);
-        self.set.as_ref().map_or_else(of_pods, |set| set.replicas)
-    }
-
-    fn is_formed(&self) -> bool {
-        (self.record.as_ref()).is_some_and(|it| matches!(it.effective().phase, Founding::Formed(_)))
-    }
-
-    /// Whether the cluster awaits its first start, and not that of a recovery or an adoption.
-    fn is_new(&self) -> bool {
-        !self.is_formed() && self.record.as_ref().is_some_and(|it| it.predecessors.is_empty())
-    }
-
-    /// Whether no member serves, and a rolling update would not reach the failing pods.
-    fn is_stuck(&self, change: &Change) -> bool {
-        let is_down = !self.pods.values().any(|pod| pod.facts.ready || pod.has_leader());
-        let sound = self
-            .pods
-            .values()
-            .filter(|pod| !pod.fails && !pod.is_unreachable)
-            .count();
-        let is_blocked = match self.record.as_ref().map(|it| &it.phase) {
-            _ if self.is_new() => true,
-            Some(Founding::Claimed(claim)) => self.pods.get(&claim.seat).is_some_and(|founder| founder.fails),
-            // An election alone also leaves no member ready.
-            _ => 2 * sound <= self.replicas() as usize && self.pods.values().any(|pod| pod.fails),
-        };
-        self.replicas() > 0 && !self.pods.is_empty() && self.replaces_pods(change) && is_down && is_blocked
-    }
-
-    /// Checks that some pod has the new minor version. Members that are down do not report which versions can read their data.
-    fn keeps_minor_version(&self, change: &Change) -> Result<(), Refusal> {
-        let wanted = change.etcd_version.minor_version();
-        match self
-            .pods
-            .values()
-            .filter_map(|pod| pod.version)
-            .any(|it| it.minor_version() == wanted)
-        {
-            true => Ok(()),
-            false => Err(Refusal::Risky(format!(
-                "the cluster is down: keep image.tag for now, and go to etcd {wanted} once it serves"
-            ))),
-        }
-    }
-
     /// Checks what does not depend on the cluster's health.
     fn fits(&self, names: &Names, change: &Change) -> Result<(), String> {
         if self.set.as_ref().is_some_and(|set| set.is_operated) {
@@ -279,13 +143,6 @@ impl Found {
                 ));
             }
         }
-        if (self.set.as_ref()).is_some_and(|set| set.storage.as_ref() != Some(&change.storage)) {
-            return Err(
-                "persistence cannot change, because a StatefulSet's PVC template is immutable: revert it, or see \
-                        \"Grow the volumes\" in docs/guides/etcd-chart.md"
-                    .into(),
-            );
-        }
         let (version, upstream) = (change.etcd_version, change.upstream);
         version.supported().map_err(|error| error.to_string())?;
         allowed::check_for(version, &change.options).map_err(|error| error.message(Installer::Chart))?;
@@ -301,14 +158,14 @@ impl Found {
         // The data has the oldest member's version, so a partial upgrade can still be rolled back.
         let Some(oldest) = versions.min() else { return Ok(()) };
         wanted.follows(oldest).map_err(|error| {
-            Refusal::Risky(match wanted.minor_version() < oldest.minor_version() {
+            Risky.because(match wanted.minor_version() < oldest.minor_version() {
                 true => format!("etcd {wanted} cannot read the data of {oldest}: only the operator can downgrade"),
                 false => error.to_string(),
             })
         })?;
         let has_old_log = |report: &&StatusReport| report.log_version.as_deref() == Some("3.5");
         match reports().find(has_old_log) {
-            Some(report) if wanted.minor_version() > MinorVersion(3, 6) => Err(Refusal::Risky(format!(
+            Some(report) if wanted.minor_version() > MinorVersion(3, 6) => Err(Risky.because(format!(
                 "etcd {wanted} would crash on the etcd 3.5 log entries of {}: wait a few minutes for its agent to clear them",
                 report.pod
             ))),
@@ -316,101 +173,177 @@ impl Found {
         }
     }
 
-    /// Checks that exactly the present replicas are ready voters, and that no rollout is under way.
-    fn is_healthy(&self, names: &Names) -> Result<(), String> {
-        let replicas = self.replicas();
-        (0..replicas).try_for_each(|seat| self.serves(names, seat))?;
-        let wanted = self.set.as_ref().and_then(|set| set.update_revision.as_ref());
-        for (seat, pod) in &self.pods {
-            if *seat >= replicas {
-                return Err(format!("{} is still leaving", names.pod(*seat)));
-            }
-            if wanted.is_some() && pod.revision.as_ref() != wanted {
-                return Err(format!("a rollout has yet to replace {}", names.pod(*seat)));
-            }
+    /// Checks that the PVC template stays.
+    fn keeps_storage(&self, change: &Change) -> Result<(), Refusal> {
+        if (self.set.as_ref()).is_none_or(|set| set.storage.as_ref() == Some(&change.storage)) {
+            return Ok(());
+        }
+        let unbound: Vec<_> = self
+            .pvcs
+            .iter()
+            .filter(|(_, pvc)| !pvc.bound)
+            .map(|(seat, _)| *seat)
+            .collect();
+        let is_idle = |seat: &u32| self.pods.get(seat).is_none_or(|pod| !pod.facts.scheduled);
+        // The next check must pass, or the cluster would be left without a StatefulSet.
+        let can_follow = self.is_new() || !change.ephemeral && Votes::of(self).down == 0;
+        let is_curable = can_follow && !unbound.is_empty() && unbound.iter().all(is_idle);
+        let cause = "persistence cannot change, because a StatefulSet's PVC template is immutable: revert it, or see \
+                     \"Grow the volumes\" in docs/guides/etcd-chart.md";
+        Err(Impossible
+            .because(cause)
+            .with(is_curable.then_some(Cure::RecreatePvcs(unbound))))
+    }
+
+    /// Checks that the change can reach the pods of a cluster that is stuck.
+    fn can_restart(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
+        // A new StatefulSet does not adopt a terminating pod, and creates no later one while that has its name.
+        if let Some((seat, _)) = self.pods.iter().find(|(_, pod)| pod.facts.terminating) {
+            let problem = self.problem(names, *seat);
+            return Err(Unhealthy.because(format!("{problem} (if its node is lost for good, delete that Node)")));
+        }
+        // Without persistence, the check has no permission to delete pods.
+        if change.ephemeral && self.is_new() && change.replicas > 1 {
+            let cause = format!("{}, and a rollout would never reach it", self.problem(names, 0));
+            return Err(Unhealthy.because(cause).with(Some(Cure::StartAgain)));
         }
         Ok(())
     }
 
-    /// Checks that a seat's pod is a ready voter among as many voters as there are replicas.
-    fn serves(&self, names: &Names, seat: u32) -> Result<(), String> {
-        let Some(FoundPod { facts, report, .. }) = self.pods.get(&seat) else {
-            return Err(format!("{} does not exist", names.pod(seat)));
-        };
-        let problem = match report {
-            _ if facts.terminating => "is terminating".to_owned(),
-            None if facts.ready => "has an agent that does not respond on port 2382".to_owned(),
-            None => "is not ready".to_owned(),
-            Some(report) if !facts.ready || report.phase != SeatPhase::Voter || report.quorum != Quorum::Ok => {
-                format!("is not a ready voter ({})", report.why)
-            }
-            Some(report) if report.voters != self.replicas() => {
-                format!(
-                    "sees {} voters, but there are {} replicas",
-                    report.voters,
-                    self.replicas()
-                )
-            }
-            Some(_) => return Ok(()),
-        };
-        Err(format!("{} {problem}", names.pod(seat)))
+    /// Checks that no earlier change is about to take away a vote that counts now.
+    fn is_settled(&self, names: &Names) -> Result<(), Refusal> {
+        let replicas = self.replicas();
+        if let Some((seat, _)) = self.pods.range(replicas..).next() {
+            return Err(Unhealthy.because(format!("{} is still leaving", names.pod(*seat))));
+        }
+        let proceeds = (0..replicas).all(|seat| self.is_available(seat));
+        match (0..replicas).find(|seat| proceeds && self.is_outdated(*seat)) {
+            Some(seat) => Err(Unhealthy.because(format!("a rollout has yet to replace {}", names.pod(seat)))),
+            None => Ok(()),
+        }
     }
 
-    /// Whether a rollout has stopped at its first pod, and the others are unharmed. The next rollout replaces that pod first,
-    /// which is how a bad setting is corrected.
-    fn is_stalled(&self, names: &Names) -> bool {
-        let Some(set) = self
-            .set
-            .as_ref()
-            .filter(|set| set.current_revision != set.update_revision)
-        else {
-            return false;
-        };
-        let first = set.replicas - 1;
-        let is_old = |seat| {
-            self.pods
-                .get(&seat)
-                .is_some_and(|pod| pod.revision != set.update_revision)
-        };
-        // One of two members has no quorum, and so is not ready.
-        let is_unharmed = |seat| is_old(seat) && (set.replicas == 2 || self.serves(names, seat).is_ok());
-        !is_old(first) && self.serves(names, first).is_err() && (0..first).all(is_unharmed)
+    /// Checks that no new minor version arrives while a member is down, and so does not report which versions can read its data.
+    fn keeps_minor_version(&self, change: &Change) -> Result<(), Refusal> {
+        let wanted = change.etcd_version.minor_version();
+        let mut versions = self
+            .pods
+            .values()
+            .filter_map(|pod| pod.version.or_else(|| pod.report.as_ref()?.version.parse().ok()));
+        let is_known = versions.any(|it| it.minor_version() == wanted);
+        if is_known || Votes::of(self).down == 0 || self.is_untried() {
+            return Ok(());
+        }
+        Err(Unhealthy.because(format!(
+            "a member is down: keep image.tag for now, and go to etcd {wanted} once all serve"
+        )))
     }
 
-    /// The copies of the data, for the gate.
-    fn copies(&self, names: &Names, ephemeral: bool) -> Copies {
-        let facts = |(seat, pod): (&u32, &FoundPod)| {
+    /// Checks the new replicas. More of them cost nothing, because a seat votes only once it has caught up.
+    fn takes_size(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
+        let (replicas, wanted) = (change.replicas, change.replicas);
+        let votes = Votes::of(self);
+        let verdict = if replicas < self.replicas() && !votes.survive_scale_down(replicas) {
+            let problem = self.first_problem(names);
+            Err(Unhealthy.because(format!(
+                "{problem}, so a scale-down could cost the quorum. Repair that first"
+            )))
+        } else {
+            self.permits(names, change, Act::Resize { replicas, wanted }, 0..0)
+        };
+        let may_repair = votes.down > 0 && self.replaces_pods(change);
+        verdict.map_err(|refusal| refusal.with(may_repair.then(|| Cure::ScaleLater(votes.replicas()))))
+    }
+
+    /// Checks each step of the rollout that the change starts, or lets continue.
+    fn takes_rollout(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
+        let (replicas, votes) = (self.replicas(), Votes::of(self));
+        let kept = replicas.min(change.replicas);
+        let is_replaced = |seat: &u32| self.replaces_pods(change) || self.is_outdated(*seat);
+        let voters_leave = (kept..replicas).any(|seat| self.serves(seat));
+        for seat in (self.partition()..kept).rev().filter(is_replaced) {
+            let verdict = if !votes.survive_restart(seat, kept) {
+                let (problem, pod) = (self.first_problem(names), names.pod(seat));
+                Err(Unhealthy.because(format!(
+                    "{problem}, so replacing {pod} could cost the quorum. Repair that first"
+                )))
+            } else if voters_leave && (self.rolls(change) || self.is_outdated(seat)) {
+                Err(Risky.because(format!(
+                    "going from {replicas} members to {kept} while pods are replaced could cost the quorum: change \
+                     replicaCount in an upgrade of its own"
+                )))
+            } else {
+                self.permits(names, change, Act::EndPod(seat), seat + 1..kept)
+            };
+            verdict.map_err(|refusal| refusal.with(self.paused_rollout(names, change)))?;
+        }
+        Ok(())
+    }
+
+    /// The cure that puts off the rollout until all members serve. `None` if it would not help, or could cost data.
+    fn paused_rollout(&self, names: &Names, change: &Change) -> Option<Cure> {
+        let replicas = change.replicas;
+        let is_down = |seat: &u32| self.pods.get(seat).is_none_or(|pod| !pod.facts.ready);
+        let first: Vec<_> = (0..replicas).filter(is_down).collect();
+        let leaving: Vec<_> = (replicas..self.replicas()).collect();
+        let may_end = |seat: &u32| self.permits(names, change, Act::EndPod(*seat), 0..0).is_ok();
+        // No check runs when the rollout resumes, and only three members can spare a copy.
+        let lasts = |seat| !change.ephemeral && self.pvcs.get(&seat).is_some_and(|pvc| !pvc.terminating);
+        let is_safe = first.iter().all(may_end) && (replicas >= 3 || (0..replicas).all(lasts));
+        let helps = self.set.is_some() && !(first.is_empty() && leaving.is_empty());
+        (helps && is_safe).then_some(Cure::PauseRollout {
+            replicas,
+            first,
+            leaving,
+        })
+    }
+
+    /// What is wrong with the lowest seat that does not serve. That may be a voter beyond the replicas.
+    fn first_problem(&self, names: &Names) -> String {
+        let seat = (0..self.replicas()).find(|seat| !self.serves(*seat));
+        self.problem(names, seat.unwrap_or(self.replicas()))
+    }
+
+    /// The copies of the data, for the gate, once Kubernetes has waited for the seats `awaited`.
+    fn copies(&self, names: &Names, ephemeral: bool, awaited: Range<u32>) -> Copies {
+        let (votes, mut pods) = (Votes::of(self), BTreeMap::new());
+        // The gate takes each pod and each replica for a voter.
+        for (seat, pod) in self.pods.iter().filter(|(seat, _)| votes.may_vote(**seat)) {
             let has_leader = pod.has_leader();
-            (
+            pods.insert(
                 *seat,
                 PodFacts {
                     has_leader,
                     ..pod.facts.clone()
                 },
-            )
-        };
+            );
+        }
+        for seat in awaited {
+            let pod = pods.entry(seat).or_default();
+            (pod.ready, pod.has_leader, pod.terminating) = (true, true, false);
+        }
         Copies::new(&Facts {
             names,
             status: &EtcdClusterStatus::default(),
             ephemeral,
-            replicas: self.replicas(),
+            replicas: votes.replicas(),
             holders: Holders::Any,
             superseded: false,
-            pods: self.pods.iter().map(facts).collect(),
+            pods,
             pvcs: self.pvcs.clone(),
         })
     }
 
-    /// Checks that the gate permits each action.
-    fn permits(&self, names: &Names, change: &Change, mut acts: impl Iterator<Item = Act>) -> Result<(), Refusal> {
-        let copies = self.copies(names, change.ephemeral);
-        let Some(hold) = acts.find_map(|act| copies.permit(act).err()) else {
+    /// Checks that the gate permits an action.
+    fn permits(&self, names: &Names, change: &Change, act: Act, awaited: Range<u32>) -> Result<(), Refusal> {
+        let copies = self.copies(names, change.ephemeral, awaited);
+        let Err(hold) = copies.permit(act) else {
             return Ok(());
         };
         let source = match change.ephemeral {
             true => "persistence is disabled, so a pod's data ends with it",
             false => "a PVC is being deleted, so its data ends with its pod",
         };
-        Err(Refusal::Risky(format!("{source}, and {}", copies.cause(&hold))))
+        Err(Risky.because(format!("{source}, and {}", copies.cause(&hold))))
     }
 }

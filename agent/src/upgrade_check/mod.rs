@@ -9,22 +9,26 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use muster_api::Names;
+use muster_api::reasons::cure::{Installer, Site, Step};
 
-use self::decide::{Change, Refusal, decide, pods_to_restart};
+use self::decide::{Kind, decide, pods_to_restart};
+use self::facts::Change;
 use crate::kubernetes::{ApiClock, connect};
 use crate::net::request_counts::RequestCounts;
 
 mod decide;
+mod facts;
 mod read;
 mod restart;
 #[cfg(test)]
 mod tests;
+mod votes;
 
 /// The interval between two checks of an unhealthy cluster.
 const POLL: Duration = Duration::from_secs(1);
 /// How long the cluster must be down before its pods are deleted. It is longer than an election.
 const OUTAGE: Duration = Duration::from_secs(5);
-const OVERRIDE: &str = "To go ahead anyway, upgrade with upgradeCheck.override=true, or roll back with --no-hooks. \
+const OVERRIDE: &str = " To go ahead anyway, upgrade with upgradeCheck.override=true, or roll back with --no-hooks. \
                         After a refused rollback, Helm accepts no upgrade until a rollback succeeds.";
 
 /// The settings of the check.
@@ -48,13 +52,18 @@ impl UpgradeCheck {
     pub(crate) async fn run(&self) -> anyhow::Result<ExitCode> {
         let client = connect(None, &ApiClock::default(), &RequestCounts::default())?;
         let names = Names::new(&self.cluster).headless();
+        let site = Site {
+            installer: Installer::Chart,
+            namespace: client.default_namespace(),
+            name: &self.cluster,
+        };
         let deadline = Instant::now() + Duration::from_secs(self.timeout);
         let mut down_since = None;
         let refusal = loop {
             let since = down_since.take().unwrap_or_else(Instant::now);
             let verdict = match read::cluster(&client, &names).await {
                 Ok(found) => decide(&names, &found, &self.change).map(|()| found),
-                Err(error) => Err(Refusal::Unhealthy(format!("cannot read its objects: {error:#}"))),
+                Err(error) => Err(Kind::Unhealthy.because(format!("cannot read the objects of {names}: {error:#}"))),
             };
             match verdict {
                 Ok(found) => {
@@ -68,21 +77,22 @@ impl UpgradeCheck {
                             "No member of {names} serves. Deleting its StatefulSet and pods, which the release creates again."
                         );
                         restart::clear(&client, &names, found.set.as_ref().map(|set| &*set.uid), &permits).await?;
+                    } else if found.partition() > 0 {
+                        let resume = Step::Partition(0).command(site).unwrap_or_default();
+                        tracing::warn!("The rollout is paused. Once all pods are ready, resume it with `{resume}`.");
                     }
                     tracing::info!("etcd cluster {names} can take the change.");
                     return Ok(ExitCode::SUCCESS);
                 }
-                Err(Refusal::Unhealthy(_)) if Instant::now() < deadline => tokio::time::sleep(POLL).await,
+                Err(refusal) if refusal.kind == Kind::Unhealthy && Instant::now() < deadline => {
+                    tokio::time::sleep(POLL).await
+                }
                 Err(refusal) => break refusal,
             }
         };
-        match refusal {
-            Refusal::Unhealthy(cause) => {
-                tracing::error!("Refused: etcd cluster {names} is not healthy: {cause}. Repair it first. {OVERRIDE}");
-            }
-            Refusal::Risky(cause) => tracing::error!("Refused: {cause}. {OVERRIDE}"),
-            Refusal::Impossible(cause) => tracing::error!("Refused: {cause}."),
-        }
+        let cure = refusal.cure.map(|cure| format!(" Or, {}.", cure.message(site)));
+        let last_resort = if refusal.kind == Kind::Impossible { "" } else { OVERRIDE };
+        tracing::error!("Refused: {}.{}{last_resort}", refusal.cause, cure.unwrap_or_default());
         Ok(ExitCode::FAILURE)
     }
 }

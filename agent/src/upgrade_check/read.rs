@@ -22,7 +22,7 @@ use muster_api::protocol::workload::{CHART_STORAGE, CHART_TEMPLATE};
 use muster_api::values::version::Version;
 use serde_json::Value;
 
-use super::decide::{Found, FoundPod, FoundSet};
+use super::facts::{Found, FoundPod, FoundSet};
 use crate::net::http_get::http_get;
 
 /// The time after which the kubelet, too, considers a crash loop over.
@@ -70,15 +70,19 @@ pub(super) fn api<K: Resource<DynamicType = ()>>(client: &Client) -> Api<Dynamic
 fn of_set(set: &DynamicObject) -> FoundSet {
     let revision = |field: &str| set.data["status"][field].as_str().map(str::to_owned);
     let replicas = set.data["spec"]["replicas"].as_u64().and_then(|it| it.try_into().ok());
+    let strategy = &set.data["spec"]["updateStrategy"];
+    let partition = strategy["rollingUpdate"]["partition"].as_u64();
+    let is_on_delete = strategy["type"] == "OnDelete";
     FoundSet {
         replicas: replicas.unwrap_or(1),
         is_operated: set.owner_references().iter().any(is_etcd_cluster),
-        is_edited: is_edited(set),
+        is_edited: is_on_delete || is_edited(set),
+        partition: partition.and_then(|it| it.try_into().ok()).unwrap_or(0),
         uid: set.uid().unwrap_or_default(),
         template: set.annotations().get(CHART_TEMPLATE).cloned(),
         storage: set.annotations().get(CHART_STORAGE).cloned(),
         current_revision: revision("currentRevision"),
-        update_revision: revision("updateRevision"),
+        update_revision: revision("updateRevision").filter(|_| !is_on_delete),
     }
 }
 
@@ -108,7 +112,9 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
         named(&pod.data["status"]["initContainerStatuses"], "agent"),
         report(pod).await,
     );
+    let is_available = conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True");
     FoundPod {
+        is_available,
         is_unreachable: report.is_none() && agent["state"]["running"].is_object(),
         fails: etcd["state"]["running"].is_null() || exited.is_some_and(|at| at > Timestamp::now() - CRASH_LOOP_WINDOW),
         version: named(&spec["containers"], "etcd")["image"]
@@ -118,7 +124,8 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
         facts: PodFacts {
             uid: pod.uid().unwrap_or_default(),
             scheduled: pod.data["spec"]["nodeName"].is_string(),
-            ready: conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True"),
+            // A lost node leaves the containers' statuses as they were.
+            ready: is_available || etcd["ready"] == true && report.is_some(),
             terminating: pod.metadata.deletion_timestamp.is_some(),
             has_leader: false,
             sound: None,

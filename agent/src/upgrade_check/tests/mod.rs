@@ -6,6 +6,10 @@ use muster_api::{HexId, Names};
 use serde_json::json;
 
 use super::decide::*;
+use super::facts::*;
+
+mod dead_ends;
+mod world;
 
 /// A healthy cluster, and a release that changes nothing.
 struct Case {
@@ -31,6 +35,7 @@ fn healthy(replicas: u32) -> Case {
         };
         FoundPod {
             facts,
+            is_available: true,
             revision: old(),
             report: serde_json::from_value(report).ok(),
             version: "3.6.16".parse().ok(),
@@ -91,7 +96,17 @@ impl Case {
     fn down(self, seat: u32) -> Self {
         self.with(|found, _| {
             let pod = found.pods.get_mut(&seat).unwrap();
-            (pod.facts.ready, pod.report) = (false, None);
+            (pod.facts.ready, pod.is_available, pod.report) = (false, false, None);
+        })
+    }
+
+    /// A scale-up has added pods that never joined.
+    fn stuck_at(self, replicas: u32) -> Self {
+        self.with(|found, _| {
+            found.set.as_mut().unwrap().replicas = replicas;
+            for seat in 0..replicas {
+                found.pods.entry(seat).or_default().revision = Some("old".into());
+            }
         })
     }
 
@@ -175,13 +190,54 @@ fn only_another_managers_change_to_the_pods_spec_is_an_edit() {
 }
 
 #[test]
-fn an_unhealthy_cluster_takes_no_change_to_its_members() {
-    healthy(3).down(0).to(5).expect_refusal("Unhealthy(\"db-0 is not ready");
-    healthy(3).down(2).rolling().expect_refusal("db-2 is not ready");
-    healthy(5).down(1).to(3).expect_refusal("db-1 is not ready");
+fn a_scale_up_without_room_can_be_taken_back() {
+    healthy(3).stuck_at(5).passes();
+    healthy(1).stuck_at(5).passes();
+    healthy(3).stuck_at(5).down(0).passes();
+    healthy(3).stuck_at(5).ephemeral().rolling().passes();
+    healthy(3)
+        .stuck_at(5)
+        .ephemeral()
+        .to(1)
+        .expect_refusal("only 1 of the 2");
+}
+
+#[test]
+fn a_failing_member_gets_the_new_template_first_unless_that_costs_data() {
+    healthy(3).down(0).rolling().expect_refusal("first: [0], leaving: []");
+    healthy(3).ephemeral().down(1).rolling().expect_refusal("first: [1]");
+    healthy(3)
+        .down(0)
+        .rolling()
+        .with(|found, _| found.set.as_mut().unwrap().partition = 3)
+        .passes();
+    healthy(3)
+        .ephemeral()
+        .down(0)
+        .down(1)
+        .rolling()
+        .expect_refusal("cure: None");
+    healthy(3).ephemeral().to(2).rolling().expect_refusal("cure: None");
+}
+
+#[test]
+fn an_unhealthy_cluster_takes_only_changes_that_keep_its_quorum() {
+    healthy(3).down(0).to(5).passes();
+    healthy(3).down(2).rolling().passes();
+    healthy(5).down(0).rolling().passes();
+    healthy(5).down(1).to(3).passes();
+    healthy(4).down(0).rolling().expect_refusal("replacing db-3 could");
+    healthy(5).down(0).down(1).rolling().expect_refusal("replacing db-4");
+    healthy(5).down(0).etcd("3.7.3").expect_refusal("keep image.tag");
+    healthy(5).down(1).down(4).to(3).expect_refusal("db-1 is not ready");
+    healthy(3).down(0).to(2).rolling().expect_refusal("ScaleLater(3)");
     healthy(3).replaced(2).to(5).expect_refusal("has yet to replace db-0");
     let scaled = |found: &mut Found, _: &mut Change| found.set.as_mut().unwrap().replicas = 3;
-    healthy(5).with(scaled).to(3).rolling().expect_refusal("sees 5 voters");
+    healthy(5)
+        .with(scaled)
+        .to(3)
+        .rolling()
+        .expect_refusal("db-3 is still leaving");
     healthy(3)
         .down(1)
         .with(|found, _| found.set = None)
@@ -193,7 +249,8 @@ fn a_rollout_that_stalled_at_its_first_pod_can_be_corrected() {
     healthy(3).replaced(2).down(2).rolling().passes();
     healthy(3).ephemeral().replaced(2).down(2).rolling().passes();
     healthy(1).replaced(0).down(0).rolling().passes();
-    healthy(2).replaced(1).down(1).down(0).rolling().passes();
+    let leaderless = |found: &mut Found, _: &mut Change| found.pods.get_mut(&0).unwrap().facts.ready = false;
+    healthy(2).replaced(1).down(1).with(leaderless).rolling().passes();
     healthy(3)
         .replaced(2)
         .down(2)
@@ -272,7 +329,7 @@ fn a_release_may_cure_an_outage_unless_that_costs_data() {
     all().passes();
     healthy(3).crashing(&[0, 1]).rolling().passes();
     healthy(3).crashing(&[0]).rolling().expect_refusal("is not ready");
-    all().to(5).expect_refusal("is not ready");
+    all().to(1).expect_refusal("is not ready");
     all().ephemeral().expect_refusal("persistence is disabled");
     all().etcd("3.7.3").expect_refusal("keep image.tag");
 }

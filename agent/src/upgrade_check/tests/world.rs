@@ -1,0 +1,311 @@
+//! A model of Helm, the StatefulSet controller and the members, around the real check.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muster_api::protocol::status_report::{Quorum, SeatPhase};
+use muster_api::reasons::cure::{Cure, Installer, Step};
+
+use super::*;
+
+/// What a wrong setting does to a pod.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fault {
+    /// Admission rejects it: `priorityClassName`, `runtimeClassName`, a security context, `resources` beyond a quota.
+    Rejected,
+    /// It gets no node: `resources`, `affinity`, `topologySpreadConstraints`, `nodeSelector`, `tolerations`, `schedulerName`.
+    Unschedulable,
+    /// Its agent does not start: `agent`, `extraVolumes`, `initContainers`, `volumePermissions`, `tls`, pull Secrets.
+    NoAgent,
+    /// The same, because `auth.rbac.existingSecret` does not exist.
+    NoPassword,
+    /// The `image.tag` of the next minor version does not exist.
+    NoImage,
+    /// etcd's container fails: `image`, the memory limit, `etcdOptions`, `extraEnvVars`, `extraVolumeMounts`.
+    Crashes,
+    /// Its containers run, but no member serves: `podSecurityContext`, `clusterDomain`, `hostAliases`, a mesh's annotations.
+    Waits,
+    /// Its member serves, but the pod is not ready: `sidecars`.
+    Unready,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(super) struct Template {
+    pub(super) fault: Option<Fault>,
+    /// Differs without any effect.
+    pub(super) is_changed: bool,
+    /// Cures the sick member.
+    pub(super) has_more_memory: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Values {
+    pub(super) replicas: u32,
+    pub(super) template: Template,
+    /// Whether new PVCs get volumes, which depends on `storageClass`, `size`, `accessModes` and `selector`.
+    pub(super) binds: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Set {
+    values: Values,
+    current: Template,
+    /// `None` with `OnDelete`.
+    partition: Option<u32>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct World {
+    ephemeral: bool,
+    /// The number of pods that find a node.
+    room: u32,
+    /// The seat that crashes at its memory limit.
+    pub(super) sick: Option<u32>,
+    /// The first step that cost the quorum or data.
+    pub(super) harm: Option<String>,
+    set: Option<Set>,
+    pods: BTreeMap<u32, Template>,
+    /// Whether each PVC is bound.
+    pvcs: BTreeMap<u32, bool>,
+    voters: BTreeSet<u32>,
+}
+
+impl World {
+    pub(super) fn install(values: Values, ephemeral: bool, room: u32) -> Self {
+        let mut world = Self {
+            ephemeral,
+            room,
+            ..Self::default()
+        };
+        world.apply(values);
+        world
+    }
+
+    /// `helm upgrade` or `helm rollback`.
+    pub(super) fn helm(&mut self, values: Values) -> Result<(), Refusal> {
+        let found = self.found();
+        let change = Change {
+            replicas: values.replicas,
+            template: values.template.digest(),
+            storage: values.binds.to_string(),
+            ephemeral: self.ephemeral,
+            password: values.template.fault == Some(Fault::NoPassword),
+            etcd_version: values.template.version().parse().unwrap(),
+            ..healthy(0).change
+        };
+        decide(&names(), &found, &change)?;
+        for permit in pods_to_restart(&names(), &found, &change).unwrap_or_default() {
+            self.set = None;
+            self.delete(names().seat_of_pod(permit.name()).unwrap());
+        }
+        self.apply(values);
+        Ok(())
+    }
+
+    /// Runs Helm, and follows the cure if the check refuses.
+    pub(super) fn insist(&mut self, values: Values) -> Result<(), String> {
+        let Err(refusal) = self.helm(values) else { return Ok(()) };
+        match refusal.cure.ok_or(refusal.cause)? {
+            Cure::ScaleLater(replicas) => {
+                assert_ne!(replicas, values.replicas);
+                self.insist(Values { replicas, ..values })?;
+                self.helm(values).map_err(|it| format!("refused later: {}", it.cause))
+            }
+            cure => cure
+                .steps(Installer::Chart)
+                .iter()
+                .try_for_each(|step| self.follow(step, values)),
+        }
+    }
+
+    pub(super) fn follow(&mut self, step: &Step, values: Values) -> Result<(), String> {
+        match step {
+            Step::Apply => self.helm(values).map_err(|it| format!("refused again: {}", it.cause))?,
+            Step::Partition(from) => self.set.as_mut().unwrap().partition = Some(*from),
+            Step::OnDelete => self.set.as_mut().unwrap().partition = None,
+            Step::OrphanPods => self.set = None,
+            Step::DeleteStatefulSet if self.voters.is_empty() => (self.set, self.pods) = (None, BTreeMap::new()),
+            Step::DeleteBirthRecord if self.voters.is_empty() => {}
+            Step::DeletePods(seats) => seats.iter().for_each(|seat| self.delete(*seat)),
+            Step::DeletePvcs(seats) if seats.iter().all(|seat| !self.pvcs[seat]) => {
+                self.pvcs.retain(|seat, _| !seats.contains(seat))
+            }
+            Step::AwaitReady(seats) if seats.iter().all(|seat| self.is_ready(*seat)) => {}
+            Step::AwaitGone(seats) if !seats.iter().any(|seat| self.pods.contains_key(seat)) => {}
+            _ => return Err(format!("{step:?} fails")),
+        }
+        self.settle();
+        Ok(())
+    }
+
+    /// Whether exactly the members of these values serve, and rollouts are not paused.
+    pub(super) fn runs(&self, values: Values) -> bool {
+        let is_done = |seat: &u32| self.is_ready(*seat) && self.pods[seat] == values.template;
+        self.set
+            .is_some_and(|set| set.values == values && set.partition == Some(0))
+            && self.voters.iter().copied().eq(0..values.replicas)
+            && self.voters.iter().all(is_done)
+    }
+
+    pub(super) fn has_quorum(&self) -> bool {
+        2 * self.voters.iter().filter(|seat| self.works(**seat)).count() > self.voters.len()
+    }
+
+    fn apply(&mut self, values: Values) {
+        self.set = Some(Set {
+            values,
+            current: self.set.map_or(values.template, |set| set.current),
+            partition: self.set.and_then(|set| set.partition).or(Some(0)),
+        });
+        self.settle();
+    }
+
+    /// Follows `updateStatefulSet` in Kubernetes' `stateful_set_control.go`. The controller is always faster than the members.
+    fn settle(&mut self) {
+        while let Some(Set {
+            values,
+            current,
+            partition,
+        }) = self.set
+        {
+            let (before, seats) = ((self.pods.clone(), self.voters.clone()), 0..values.replicas);
+            let is_done = |seat: &u32| self.is_ready(*seat) && self.pods[seat] == values.template;
+            let next = seats.clone().rfind(|seat| !is_done(seat));
+            match next {
+                None => self.set.as_mut().unwrap().current = values.template,
+                Some(seat)
+                    if partition.is_some_and(|it| seat >= it) && self.pods.get(&seat) != Some(&values.template) =>
+                {
+                    self.delete(seat)
+                }
+                Some(_) => {}
+            }
+            for seat in (values.replicas..9).rev() {
+                let had_quorum = self.has_quorum();
+                self.voters.retain(|it| *it != seat || !had_quorum);
+                self.delete(seat);
+                if had_quorum && !self.has_quorum() {
+                    self.harm.get_or_insert(format!("removing seat {seat}"));
+                }
+            }
+            for seat in seats {
+                let template = if Some(seat) < partition {
+                    current
+                } else {
+                    values.template
+                };
+                if !self.ephemeral {
+                    self.pvcs.entry(seat).or_insert(values.binds);
+                }
+                if template.fault != Some(Fault::Rejected) {
+                    self.pods.entry(seat).or_insert(template);
+                }
+                // etcd adds no member while a voter is down.
+                let may_join = self.voters.iter().all(|it| self.works(*it)) && (seat == 0 || self.has_quorum());
+                if may_join && self.works(seat) {
+                    self.voters.insert(seat);
+                }
+            }
+            if before == (self.pods.clone(), self.voters.clone()) {
+                return;
+            }
+        }
+    }
+
+    fn delete(&mut self, seat: u32) {
+        let needs_quorum = self.has_quorum() && self.voters.len() > 2
+            || self.ephemeral && self.is_scheduled(seat) && self.voters.contains(&seat);
+        self.pods.remove(&seat);
+        if needs_quorum && !self.has_quorum() {
+            self.harm.get_or_insert(format!("deleting pod {seat}"));
+        }
+    }
+
+    fn is_scheduled(&self, seat: u32) -> bool {
+        let fits = |pod: &Template| pod.fault != Some(Fault::Unschedulable);
+        seat < self.room && self.pvcs.get(&seat) != Some(&false) && self.pods.get(&seat).is_some_and(fits)
+    }
+
+    fn fault(&self, seat: u32) -> Option<Fault> {
+        if !self.is_scheduled(seat) {
+            return Some(Fault::Unschedulable);
+        }
+        let pod = self.pods[&seat];
+        match pod.fault {
+            None | Some(Fault::Unready) if self.sick == Some(seat) && !pod.has_more_memory => Some(Fault::Crashes),
+            fault => fault,
+        }
+    }
+
+    fn works(&self, seat: u32) -> bool {
+        matches!(self.fault(seat), None | Some(Fault::Unready))
+    }
+
+    fn is_ready(&self, seat: u32) -> bool {
+        self.fault(seat).is_none() && self.voters.contains(&seat) && self.has_quorum()
+    }
+
+    fn found(&self) -> Found {
+        let mut found = healthy(1).found;
+        let sound = found.pods[&0].clone();
+        found.pods = self
+            .pods
+            .keys()
+            .map(|seat| (*seat, self.pod(*seat, sound.clone())))
+            .collect();
+        let pvc = |bound| PvcFacts {
+            bound,
+            ..PvcFacts::default()
+        };
+        found.pvcs = self.pvcs.iter().map(|(seat, bound)| (*seat, pvc(*bound))).collect();
+        found.set = self.set.map(|set| FoundSet {
+            replicas: set.values.replicas,
+            is_edited: set.partition.is_none(),
+            partition: set.partition.unwrap_or(0),
+            template: Some(set.values.template.digest()),
+            storage: Some(set.values.binds.to_string()),
+            current_revision: Some(set.current.digest()),
+            update_revision: set.partition.map(|_| set.values.template.digest()),
+            ..FoundSet::default()
+        });
+        if self.voters.is_empty() {
+            found.record = Some(BirthRecord::unclaimed("", false));
+        }
+        found
+    }
+
+    fn pod(&self, seat: u32, mut pod: FoundPod) -> FoundPod {
+        let (template, fault) = (self.pods[&seat], self.fault(seat));
+        let votes = self.works(seat) && self.voters.contains(&seat);
+        pod.facts.scheduled = self.is_scheduled(seat);
+        pod.facts.ready = votes && self.has_quorum();
+        pod.is_available = self.is_ready(seat);
+        pod.fails = !self.works(seat) && fault != Some(Fault::Waits);
+        pod.revision = Some(template.digest());
+        pod.version = template.version().parse().ok();
+        pod.has_password = template.fault == Some(Fault::NoPassword);
+        let report = pod.report.as_mut().unwrap();
+        report.voters = self.voters.len().try_into().unwrap();
+        report.member_id = Some(HexId(seat.into()));
+        report.settled_voters = self.voters.iter().map(|it| HexId((*it).into())).collect();
+        report.phase = if votes { SeatPhase::Voter } else { SeatPhase::Waiting };
+        report.quorum = if pod.facts.ready { Quorum::Ok } else { Quorum::Lost };
+        if matches!(fault, Some(Fault::Unschedulable | Fault::NoAgent | Fault::NoPassword)) {
+            pod.report = None;
+        }
+        pod
+    }
+}
+
+impl Template {
+    fn digest(self) -> String {
+        format!("{self:?}")
+    }
+
+    fn version(self) -> &'static str {
+        if self.fault == Some(Fault::NoImage) {
+            "3.7.99"
+        } else {
+            "3.6.16"
+        }
+    }
+}
