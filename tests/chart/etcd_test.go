@@ -120,6 +120,7 @@ func TestEtcdChartValuesReachTheObjects(t *testing.T) {
 		{"image.repository=vendor/etcd image.tag=3.5.25-r1", etcdSet, pod + "containers.image", `"vendor/etcd:3.5.25-r1"`},
 		{"image.registry=docker.io image.repository=gcr.io/etcd-development/etcd", etcdSet, pod + "containers.image", `"gcr.io/etcd-d`},
 		{"commonLabels.team=a", "Role ns/shop-etcd-agent", "metadata.labels.team", `"a"`},
+		{"upgradeCheck.timeoutSeconds=60", "Job ns/shop-etcd-check", "spec.activeDeadlineSeconds", `330`},
 		{"upgradeCheck.override=true", "Job ns/shop-etcd-check", "metadata.annotations", `"helm.sh/hook":"pre-rollback"`},
 		{"metrics.podMonitor.enabled=true", "PodMonitor ns/shop-etcd", "spec.podMetricsEndpoints", `"muster-agent"`},
 		{"tls.mode=Secrets tls.secretNames.server=a tls.secretNames.peer=b tls.secretNames.agent=c", etcdSet, pod + "volumes", `"name":"b"`},

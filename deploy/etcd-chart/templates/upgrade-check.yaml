@@ -75,6 +75,8 @@ metadata:
     {{- /* Do not add helm.sh/hook-output-log-policy: with it, a refusal crashes Flux's helm-controller 1.4. */}}
 spec:
   backoffLimit: 0
+  {{- /* Helm leaves the Job running when it gives up, by default after 300 s. A later check must not delete the pods. */}}
+  activeDeadlineSeconds: {{ add .Values.upgradeCheck.timeoutSeconds 270 }}
   ttlSecondsAfterFinished: 3600
   template:
     metadata:
