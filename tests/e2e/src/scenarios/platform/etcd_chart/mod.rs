@@ -1,5 +1,6 @@
 //! The etcd chart as a subchart, with Helm itself and a writer.
 
+mod corrections;
 mod flux;
 mod outages;
 mod password;
@@ -44,6 +45,10 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-outages", "the plugin on the chart's cluster, a lost quorum, a deleted namespace, and a crash loop", outages::plain).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Hard, "chart-outages-password", "the same with a root password and without TLS", outages::with_password).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Main, "chart-sick-member", "without the operator, a member that is cut off is restarted once, unless sickMemberPolicy is Report", outages::sick_member).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-no-room", "a scale-up that finds no nodes is taken back, by an upgrade and by a rollback", corrections::no_room).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-one-crashes", "the check's commands give a crashing member more memory while the others serve", corrections::one_crashes).needs(&[Tool::Helm]).within(900),
+    scenario!(Hard, "chart-never-started", "the check's commands correct a missing StorageClass, and then ephemeral pods that find no node", corrections::never_started).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-copied", "the agent's advice starts a new cluster from another namespace's volumes", corrections::copied_namespace).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-snapshots-pvc", "snapshots on a PVC: a new release restores the latest one, and another a file from etcdctl", snapshots_on_pvc::run).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-password", "a password is turned on and changed; an empty store; a snapshot with the old password", password::run).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Hard, "chart-flux", "Flux's helm-controller installs, upgrades, remediates a refused upgrade, and uninstalls", flux::run).needs(&[Tool::HelmController]).within(1_200),
@@ -166,8 +171,8 @@ async fn refusals(release: &Release<'_>) -> Result<()> {
     release
         .was_refused(upgraded, "shop-etcd-0 is not a ready voter")
         .await?;
-    // Revision 2 has five members.
-    let rolled_back = release.helm.run("rollback", &["2"]).await;
+    // Revision 4 has one member.
+    let rolled_back = release.helm.run("rollback", &["4"]).await;
     release
         .was_refused(rolled_back, "shop-etcd-0 is not a ready voter")
         .await?;

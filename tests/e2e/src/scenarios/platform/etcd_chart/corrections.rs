@@ -1,0 +1,186 @@
+//! Mistakes are taken back with Helm, at most by the commands that a message gives.
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+use super::release::Release;
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::wait::{holds, secs, until};
+use crate::writer::Writer;
+
+/// A limit at which the kernel kills etcd, which would otherwise collect its garbage and only run slowly.
+const TOO_LITTLE: &str = "etcd.resources.requests.memory=8Mi,etcd.resources.limits.memory=8Mi,\
+                          etcd.extraEnvVars[0].name=GOGC,etcd.extraEnvVars[0].value=off,\
+                          etcd.extraEnvVars[1].name=GOMEMLIMIT,etcd.extraEnvVars[1].value=off";
+
+pub(super) async fn no_room(cx: &Ctx) -> Result<()> {
+    let release = Release::new(cx, &["etcd.podAntiAffinityPreset=hard"]).await?;
+    let (cluster, first) = (release.cluster, release.install().await?);
+    let pods = cluster.uids().await?;
+    for rolls_back in [false, true] {
+        release.helm("upgrade", "etcd.replicaCount=5", false).await?;
+        is_pending(&cluster, 4).await?;
+        match rolls_back {
+            true => release.helm.run("rollback", &["--wait"]).await?,
+            false => release.helm("upgrade", "", true).await?,
+        }
+        let last = cluster.converged(3, secs(60)).await?;
+        ensure!(last == first, "{first:?} became {last:?}");
+    }
+    ensure!(cluster.uids().await? == pods, "pods were replaced");
+    Ok(())
+}
+
+pub(super) async fn one_crashes(cx: &Ctx) -> Result<()> {
+    let release = Release::new(cx, &[]).await?;
+    let (cluster, first) = (release.cluster, release.install().await?);
+    starve_seat_0(&release).await?;
+    let (pods, writer) = (cluster.uids().await?, Writer::start(&cluster).await?);
+    let more = "etcd.resources.limits.memory=1Gi";
+    let both = release
+        .helm("upgrade", &format!("{more},etcd.replicaCount=2"), false)
+        .await;
+    release.was_refused(both, "make it with replicaCount=3").await?;
+    let cure = async {
+        insist(&release, more, "failing pods first").await?;
+        rolled_out(cx).await
+    };
+    let quorum = holds("two members to be in service", secs(600), async || {
+        let pods = cluster.pods().await?;
+        ensure!(
+            pods.values().filter(|pod| pod.ready && !pod.terminating).count() >= 2,
+            "{pods:?}"
+        );
+        Ok(())
+    });
+    tokio::select! {
+        result = cure => result?,
+        result = quorum => result?,
+    }
+    let (last, now) = (cluster.converged(3, secs(60)).await?, cluster.uids().await?);
+    ensure!(last == first, "{first:?} became {last:?}");
+    ensure!(pods.iter().all(|(pod, uid)| now[pod] != *uid), "{now:?}");
+    writer.finish(&cluster).await?;
+    // Helm still manages the StatefulSet. The same cure lets a member leave before a rollout.
+    insist(&release, "etcd.replicaCount=2", "until the scale-down is done").await?;
+    rolled_out(cx).await?;
+    cluster.converged(2, secs(60)).await.map(drop)
+}
+
+/// Gives only seat 0 too little memory, and labels its pod as up to date.
+async fn starve_seat_0(release: &Release<'_>) -> Result<()> {
+    let kubectl = &release.cluster.cx.kubectl;
+    let strategy = async |kind: &str, rolling: Value| {
+        let patch = json!({ "spec": { "updateStrategy": { "type": kind, "rollingUpdate": rolling } } });
+        kubectl
+            .run_line(&format!("patch statefulset shop-etcd -p {patch}"))
+            .await
+    };
+    let revision = kubectl
+        .run_line("get statefulset shop-etcd -o jsonpath={.status.updateRevision}")
+        .await?;
+    strategy("RollingUpdate", json!({ "partition": 3 })).await?;
+    release.helm("upgrade", TOO_LITTLE, false).await?;
+    strategy("OnDelete", Value::Null).await?;
+    kubectl.run_line("delete pod shop-etcd-0").await?;
+    until("seat 0 to crash", secs(180), async || {
+        let pod = release.cluster.pod(0).await?;
+        ensure!(!pod.ready && pod.restarts_of("etcd") > 0, "{pod:?}");
+        Ok(())
+    })
+    .await?;
+    strategy("RollingUpdate", json!({ "partition": 3 })).await?;
+    kubectl
+        .run_line(&format!(
+            "label pod shop-etcd-0 --overwrite controller-revision-hash={revision}"
+        ))
+        .await?;
+    release.helm.run("rollback", &["1"]).await?;
+    strategy("RollingUpdate", Value::Null).await.map(drop)
+}
+
+pub(super) async fn never_started(cx: &Ctx) -> Result<()> {
+    let mut release = Release::new(cx, &[]).await?;
+    release
+        .helm("install", "etcd.persistence.storageClass=absent", false)
+        .await?;
+    is_pending(&release.cluster, 2).await?;
+    release.values.push("etcd.persistence.enabled=false".into());
+    insist(&release, "etcd.resources.requests.cpu=1000", "PVCs that have no volume").await?;
+    is_pending(&release.cluster, 2).await?;
+    insist(&release, "", "create the cluster again").await?;
+    release.cluster.converged(3, secs(180)).await.map(drop)
+}
+
+pub(super) async fn copied_namespace(cx: &Ctx) -> Result<()> {
+    let release = Release::new(cx, &[]).await?;
+    let (cluster, first) = (release.cluster, release.install().await?);
+    cluster.put_data("before").await?;
+    release.uninstall().await?;
+    cx.step("the volumes name another namespace, as copies do, and the birth record still names their cluster");
+    for seat in 0..3 {
+        let volume = cx.kubectl.volume_of(&format!("data-shop-etcd-{seat}")).await?;
+        let path = volume["spec"]["local"]["path"].as_str().context("no local volume")?;
+        let file = format!("{path}/identity.json");
+        let mut identity: Value = serde_json::from_slice(&tokio::fs::read(&file).await?)?;
+        identity["namespace"] = json!("original");
+        tokio::fs::write(&file, identity.to_string()).await?;
+    }
+    cx.watch.given_up(cluster.name());
+    release.helm("install", "", false).await?;
+    let advice = until("the agent's advice", secs(120), async || {
+        let log = cx.kubectl.run_line("logs shop-etcd-0 -c agent").await?;
+        let line = log.lines().find(|line| line.contains("with adoptVolumes"));
+        line.map(str::to_owned).with_context(|| log.clone())
+    })
+    .await?;
+    follow(&release, &advice, "etcd.adoptVolumes=true").await?;
+    let last = cluster.converged(3, secs(180)).await?;
+    ensure!(last.cluster_id != first.cluster_id, "it has the original's ID");
+    cluster.check_data("before").await
+}
+
+/// Upgrades, expects a refusal with these words, and follows its cure.
+async fn insist(release: &Release<'_>, values: &str, words: &str) -> Result<()> {
+    let upgraded = release.helm("upgrade", values, false).await;
+    release.was_refused(upgraded, words).await?;
+    let log = release.cluster.cx.kubectl.run_line("logs job/shop-etcd-check").await?;
+    follow(release, log.split_once(words).context("no cure")?.1, values).await
+}
+
+/// Runs the commands of a message in a shell, and Helm where the message says so.
+async fn follow(release: &Release<'_>, message: &str, values: &str) -> Result<()> {
+    for part in message.split('`') {
+        if part.starts_with("kubectl ") {
+            release.cluster.cx.step(part);
+            let output = Command::new("sh")
+                .args(["-c", part])
+                .kill_on_drop(true)
+                .output()
+                .await?;
+            ensure!(output.status.success(), "{output:?}");
+        } else if part.contains("run Helm") {
+            release.helm("upgrade", values, false).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn rolled_out(cx: &Ctx) -> Result<()> {
+    cx.kubectl
+        .run_line("rollout status statefulset shop-etcd")
+        .await
+        .map(drop)
+}
+
+async fn is_pending(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+    until("a pod that cannot be scheduled", secs(60), async || {
+        let pod = cluster.cx.kubectl.get(&format!("pod/{}", cluster.seat(seat))).await?;
+        let status = &pod.context("no pod")?["status"];
+        ensure!(status["conditions"][0]["reason"] == "Unschedulable", "{status}");
+        Ok(())
+    })
+    .await
+}
