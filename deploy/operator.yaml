@@ -362,7 +362,7 @@ spec:
           limits:
             memory: 256Mi
           requests:
-            cpu: 10m
+            cpu: 200m
             memory: 32Mi
         securityContext:
           allowPrivilegeEscalation: false

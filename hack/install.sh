@@ -19,15 +19,13 @@ archives=("${archives[@]/%/.tar}")
 
 # The tag is the same for every build, so an annotation with the archives' checksum triggers the rollout.
 install_operator() {
-	local build manifests pod='{}'
+	local build manifests
 	build=$(cat "${archives[@]}" | sha256sum | cut -c1-16)
 	mapfile -t manifests < <(operator_manifests deploy k)
 	k apply --server-side --force-conflicts -f deploy/crd.yaml -f deploy/namespace.yaml "${manifests[@]}" >/dev/null
 	[[ ${manifests[*]} == *policy.yaml* ]] || allow_owner_changes
-	# An unoptimized operator needs many times the CPU. With the usual request, busy etcd pods starve it until it loses its Lease.
-	[[ ${PROFILE:-} != dev ]] || pod='{"containers":[{"name":"operator","resources":{"requests":{"cpu":"200m"}}}]}'
 	k -n "$NAMESPACE" patch deployment muster-operator --patch \
-		"{\"spec\":{\"template\":{\"metadata\":{\"annotations\":{\"muster.test/build\":\"$build\"}},\"spec\":$pod}}}" >/dev/null
+		"{\"spec\":{\"template\":{\"metadata\":{\"annotations\":{\"muster.test/build\":\"$build\"}}}}}" >/dev/null
 	k -n "$NAMESPACE" rollout status deployment muster-operator --timeout 120s >&2 || {
 		k -n "$NAMESPACE" get pods -o wide >&2 || true
 		k -n "$NAMESPACE" logs deployment/muster-operator --tail 20 >&2 || true

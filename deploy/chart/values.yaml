@@ -98,7 +98,7 @@ resources:
   limits:
     memory: 256Mi
   requests:
-    cpu: 10m
+    cpu: 200m
     memory: 32Mi
 
 # Security context of the operator pod.

@@ -229,7 +229,9 @@ impl Installation<'_> {
             liveness_probe: Some(probe("/livez", 10, 6)),
             readiness_probe: Some(probe("/readyz", 2, 3)),
             resources: Some(ResourceRequirements {
-                requests: Some(quantities(&[("cpu", "10m"), ("memory", "32Mi")])),
+                // The request is the operator's share of a busy node, where it must renew its Lease in time. kubeadm gives
+                // as much to kube-controller-manager, whose Lease lasts as long.
+                requests: Some(quantities(&[("cpu", "200m"), ("memory", "32Mi")])),
                 limits: Some(quantities(&[("memory", "256Mi")])),
                 ..ResourceRequirements::default()
             }),
