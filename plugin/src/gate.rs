@@ -14,17 +14,8 @@ use crate::kubernetes::{ApiAccess, ask, is_missing};
 use crate::look::ClusterLook;
 use crate::objects::is_ready;
 
-/// Asks the gate for permits. `pvcs` needs only the PVC that the act deletes: a pod without an entry counts as holding
-/// the data.
-///
-/// # Errors
-/// The act would lose the last copy of the data, or a quorum of copies. The message says how to continue.
-pub(crate) fn permit(
-    look: &ClusterLook,
-    holders: Holders,
-    pvcs: &BTreeMap<u32, PersistentVolumeClaim>,
-    act: Act,
-) -> Result<Permits> {
+/// The copies of the cluster's data, as far as `pvcs` shows them.
+pub(crate) fn copies(look: &ClusterLook, holders: Holders, pvcs: &BTreeMap<u32, PersistentVolumeClaim>) -> Copies {
     let pod = |pod: &Pod| {
         let mut lines = look.detail.seats.iter().filter(|line| line.name == pod.name_any());
         let figures = lines.find_map(|line| line.etcd.as_ref());
@@ -39,11 +30,15 @@ pub(crate) fn permit(
     };
     let pvc = |pvc: &PersistentVolumeClaim| PvcFacts {
         uid: pvc.uid().unwrap_or_default(),
-        bound: pvc.spec.as_ref().is_some_and(|spec| spec.volume_name.is_some()),
+        // A volume that is being restored from a snapshot counts as well.
+        bound: pvc
+            .spec
+            .as_ref()
+            .is_some_and(|spec| spec.volume_name.is_some() || spec.data_source_ref.is_some()),
         terminating: pvc.metadata.deletion_timestamp.is_some(),
     };
     let status = &look.cluster.status.clone().unwrap_or_default();
-    let copies = Copies::new(&Facts {
+    Copies::new(&Facts {
         names: &look.names,
         status,
         ephemeral: look.cluster.spec.storage.ephemeral.is_some(),
@@ -52,7 +47,21 @@ pub(crate) fn permit(
         superseded: status.rollback.as_ref().is_some_and(|it| it.phase.is_under_way()),
         pods: look.pods.iter().map(|(seat, it)| (*seat, pod(it))).collect(),
         pvcs: pvcs.iter().map(|(seat, it)| (*seat, pvc(it))).collect(),
-    });
+    })
+}
+
+/// Asks the gate for permits. `pvcs` needs only the PVC that the act deletes: a pod without an entry counts as holding
+/// the data.
+///
+/// # Errors
+/// The act would lose the last copy of the data, or a quorum of copies. The message says how to continue.
+pub(crate) fn permit(
+    look: &ClusterLook,
+    holders: Holders,
+    pvcs: &BTreeMap<u32, PersistentVolumeClaim>,
+    act: Act,
+) -> Result<Permits> {
+    let copies = copies(look, holders, pvcs);
     copies.permit(act).map_err(|hold| {
         let scaled = if look.cluster.spec.is_release {
             "scale statefulset"

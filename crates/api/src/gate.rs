@@ -316,13 +316,21 @@ impl Copies {
                 return Err(Hold { seats, cause });
             }
             Act::Replace(seat) | Act::DeleteLeftover(seat) => {
-                self.may_lose(vec![seat])?;
+                if act == Act::DeleteLeftover(seat) || !self.is_vacant(seat) {
+                    self.may_lose(vec![seat])?;
+                }
                 let pvc = self.seats.get(&seat).and_then(|it| it.pvc.as_ref());
                 permits.pvc = pvc.map(|pvc| Permit::new(self.names.claim(seat), &pvc.uid));
                 permits.pod = self.pod_permit(seat);
             }
         }
         Ok(permits)
+    }
+
+    /// Whether the seat has neither a volume nor a pod on a node, so that replacing it costs no copy and no vote.
+    #[must_use]
+    pub fn is_vacant(&self, seat: u32) -> bool {
+        self.seats.get(&seat).is_some_and(|it| it.life == Life::Gone)
     }
 
     /// The permit for the present replicas, which costs nothing.

@@ -26,7 +26,7 @@ use crate::view::seat::SeatLine;
 ///
 /// Use this for a failing disk or a lost node, or to apply another size or class in spec.storage. The seat's data is deleted,
 /// and a new member replicates it from the others. All other members must be healthy: in a cluster of 3, another failure
-/// during the replacement loses the quorum.
+/// during the replacement loses the quorum. A seat whose PVC never got a volume can be replaced at any time.
 ///
 /// If the disk hangs, the node is down or the pod cannot be scheduled, the agents first remove the member, and the operator
 /// then deletes the PVC and the pod. See docs/guides/healing.md.
@@ -58,15 +58,18 @@ struct Plan {
 
 /// Checks that the cluster can afford to lose the seat's data and, temporarily, its member.
 async fn permit(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, way: &Way) -> Result<Permits> {
-    ensure_spare(&look.detail, seat, &voters(look))?;
     let number = look.names.seat_of_pod(seat).context("no such seat")?;
     let (api, name) = (kubernetes.api::<PersistentVolumeClaim>(), look.names.claim(number));
     let pvcs = ask("read a PVC", api.get_opt(&name)).await?.map(|pvc| (number, pvc));
+    let pvcs = pvcs.into_iter().collect();
+    if !gate::copies(look, Holders::Any, &pvcs).is_vacant(number) {
+        ensure_spare(&look.detail, seat, &voters(look))?;
+    }
     let act = match way {
         Way::Order(_) => Act::OrderRemoval(number),
         Way::Delete | Way::DeleteBecause(_) => Act::Replace(number),
     };
-    gate::permit(look, Holders::Any, &pvcs.into_iter().collect(), act)
+    gate::permit(look, Holders::Any, &pvcs, act)
 }
 
 /// The pods of the published voters.
@@ -130,6 +133,10 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
             claim_template::renew(kubernetes, &look, set).await?;
             // Another member may have failed meanwhile.
             let now = crate::look::look(kubernetes, name).await?;
+            // The seat had nothing to delete, and what it has now is from the new StatefulSet.
+            if permits.pod.is_none() && permits.pvc.is_none() {
+                return Ok((now, permits.clone()));
+            }
             permit(kubernetes, &now, &seat, &way)
                 .await
                 .map(|permits| (now, permits))

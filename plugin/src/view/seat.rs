@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
+use muster_api::crd::seat_messages::{self, CUT_OFF};
 use muster_api::crd::status::{MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
 use muster_api::{HexId, Names, Reason};
 use serde::Serialize;
@@ -13,9 +14,6 @@ use crate::objects::{ClusterObject, PodsBySeat, is_ready, state};
 
 /// The reasons of a seat whose disk hangs or fails.
 const DISK_FAULTS: [Reason; 2] = [Reason::DiskStalled, Reason::VolumeUnreadable];
-/// The message of a seat that has no leader beside a quorum. The operator's is the same, so that it is printed once.
-const CUT_OFF: &str =
-    "this member has no leader, but other members report a quorum; check the network between the pods";
 
 /// A seat as Kubernetes, its agent and etcd report it.
 #[derive(Debug, Clone, Serialize)]
@@ -55,9 +53,9 @@ pub(crate) struct SeatLine {
     /// Whether the pod is ready, and its member has a quorum.
     #[serde(skip)]
     pub(crate) serves: bool,
-    /// The volume, as messages name it.
+    /// The PVC's name, unless the storage is ephemeral.
     #[serde(skip)]
-    volume: String,
+    pvc: Option<String>,
 }
 
 impl SeatLine {
@@ -68,12 +66,8 @@ impl SeatLine {
     /// The agent's reason and message, with what it does not know: where its disk is, and whether other `seats` serve.
     pub(crate) fn in_context(&self, reason: &str, why: &str, seats: &[Self]) -> (String, String) {
         if DISK_FAULTS.iter().any(|fault| fault.name() == reason) {
-            let node = self
-                .node
-                .as_ref()
-                .map(|node| format!(" on node {node}"))
-                .unwrap_or_default();
-            (reason.into(), format!("{}{node}: {why}", self.volume))
+            let volume = seat_messages::volume(self.pvc.as_deref(), self.node.as_deref());
+            (reason.into(), format!("{volume}: {why}"))
         } else if reason == Reason::NoQuorum.name() && seats.iter().any(|seat| seat.serves) {
             (Reason::CannotServe.name().into(), CUT_OFF.into())
         } else {
@@ -136,10 +130,7 @@ pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, a
         let told_at = last_told(cluster, &names.agent_manager(number));
         SeatLine {
             told_at: told_at.filter(|_| !pods.get(&number).is_some_and(is_ready)),
-            volume: match cluster.spec.storage.ephemeral {
-                Some(_) => "the ephemeral volume".to_owned(),
-                None => format!("PVC {}", names.claim(number)),
-            },
+            pvc: cluster.spec.storage.ephemeral.is_none().then(|| names.claim(number)),
             ..line(name, pods.get(&number), told, member, asked, newest, leader)
         }
     });
@@ -215,7 +206,7 @@ fn line(
         slow_fsync_milliseconds: told.and_then(|told| told.slow_fsync_milliseconds),
         disk_fault: pod.zip(told).and_then(|(pod, told)| disk_fault(pod, told)),
         serves: pod.is_some_and(is_ready) && etcd.map_or(reports_quorum, |figures| figures.leader != HexId(0)),
-        volume: String::new(),
+        pvc: None,
         etcd: etcd.cloned(),
         unanswered: answer.and_then(|answer| answer.as_ref().err().cloned()),
         name,

@@ -20,6 +20,7 @@ pub mod logs;
 pub mod migration;
 pub mod network;
 pub(crate) mod rules;
+pub mod seat_messages;
 pub mod sick_member;
 pub mod sizes;
 pub mod slow_disk;

@@ -267,3 +267,26 @@ fn under_a_corrupt_alarm_a_quorum_of_sound_members_may_replace_another() {
     );
     assert!(!may_replace([None; 3], false, 2));
 }
+
+#[test]
+fn while_no_member_serves_only_a_seat_without_a_volume_and_a_node_may_be_replaced() {
+    for (bound, scheduled, is_permitted) in [(false, false, true), (true, false, false), (false, true, false)] {
+        let (mut pod, mut pvc) = (PodFacts::default(), PvcFacts::default());
+        (pod.scheduled, pvc.bound) = (scheduled, bound);
+        let copies = Copies::new(&Facts {
+            names: &Names::new("db"),
+            status: &EtcdClusterStatus::default(),
+            ephemeral: false,
+            replicas: 3,
+            holders: Holders::Any,
+            superseded: false,
+            pods: [(0, pod)].into(),
+            pvcs: [(0, pvc)].into(),
+        });
+        assert_eq!(
+            copies.permit(Act::Replace(0)).is_ok(),
+            is_permitted,
+            "{bound} {scheduled}"
+        );
+    }
+}

@@ -95,7 +95,7 @@ fn is_outdated(cluster: &ClusterObject, set: &StatefulSet, has: Option<f64>, dat
         bytes(needed)
     );
     let class = template.spec.as_ref().and_then(|spec| spec.storage_class_name.clone());
-    let grows = asked(template) < wanted && (has.is_none() || has == wanted);
+    let grows = asked(template) < wanted && has == wanted;
     Ok(class != storage.storage_class_name || !(asked(template) == wanted || grows))
 }
 
@@ -114,8 +114,10 @@ fn comes_back(cluster: &ClusterObject, set: &StatefulSet, claims: &[PersistentVo
     // The StatefulSet holds back a new version until the pre-upgrade backup exists and all members can start with it.
     let version = |text: Option<&String>| text?.parse::<Version>().ok();
     let wanted = version(spec.version.as_ref()).or_else(|| Version::of_image(spec.image.as_ref()?));
+    // A cluster that has never run has only a target.
+    let changes = status.version.is_some() && status.target_version.is_some();
     ensure!(
-        status.target_version.is_none() && (wanted.is_none() || wanted == version(set.annotations().get(VERSION))),
+        !changes && (wanted.is_none() || wanted == version(set.annotations().get(VERSION))),
         "an etcd version change is in progress. Wait for it to finish, or revert spec.storage"
     );
     for claim in claims {

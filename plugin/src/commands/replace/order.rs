@@ -46,6 +46,11 @@ pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -
     }
     let pvcs = kubernetes.api::<PersistentVolumeClaim>();
     let pvc = ask("read a PVC", pvcs.get_opt(&look.names.claim(seat))).await?;
+    // Kubernetes deletes a pod without a node at once, and a PVC without a volume holds no member.
+    let is_unbound = |pvc: &PersistentVolumeClaim| pvc.spec.as_ref().is_some_and(|spec| spec.volume_name.is_none());
+    if look.cluster.spec.storage.ephemeral.is_none() && pvc.as_ref().is_some_and(is_unbound) {
+        return Ok(Way::Delete);
+    }
     let is_marked = |pvc: &PersistentVolumeClaim| {
         pvc.labels().contains_key(CLUSTER_LABEL) && pvc.annotations().contains_key(CLAIM_CLUSTER)
     };
