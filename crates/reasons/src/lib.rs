@@ -62,7 +62,7 @@ macro_rules! reasons {
 reasons! {
     AddressUncovered: Condition OperatorEvent, "spec.tls does not list an address of the client Service's load balancer, so the server certificate may lack it.";
     AgentsOutdated: Condition OperatorEvent User, "Running pods have an agent from an older release than the operator.";
-    ApiServerRefused: Seat, "The API server rejected a read that the agent needs for its next step.";
+    ApiServerRefused: Condition OperatorEvent Seat, "The API server rejected a read that the agent needs for its next step.";
     ApiServerSilent: Condition OperatorEvent Seat, "The API server is not responding to a read that the agent needs for its next step.";
     ApiServerUnreadable: Seat, "The agent cannot decode the API server's response, or an object in it.";
     ArchiveBehind: Condition OperatorEvent Backup, "The archiver is not keeping up with the cluster, so recent writes are not in the store.";

@@ -86,6 +86,7 @@ async fn observe_and_act(cluster: &ClusterKey, state: &ControllerState) -> Resul
     let observed = match observe(&context.client, &namespace, &cluster.name_any()).await {
         Ok(Some(mut observed)) => {
             state.cache.locate(&mut observed.pods);
+            state.cache.check_tokens(&named(cluster), &mut observed.pods);
             state.cache.find_deleted_nodes(&mut observed.pvcs);
             observed
         }

@@ -56,7 +56,7 @@ pub(crate) fn is_steady(
         revision: None,
         obstacles: BTreeMap::new(),
     };
-    if !RetainPlan::plan(&observed).is_empty() || rollback::is_open(&observed) {
+    if !RetainPlan::plan(&observed).is_empty() || rollback::is_open(&observed) || observed.has_stale_tokens() {
         return false;
     }
     let published = observed.published();

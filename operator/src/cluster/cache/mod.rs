@@ -6,7 +6,8 @@
 //! ```
 //!
 //! The cache may be slightly stale, so no write is built from it. It only lets the operator skip a reconciliation or an
-//! apply of the dependents, order the reconciliations, warn of a shared CA or zone, inform healing, and export metrics.
+//! apply of the dependents, order the reconciliations, warn of a shared CA or zone or of stale tokens, inform healing, and
+//! export metrics.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -15,6 +16,7 @@ use std::time::Instant;
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::jiff::Timestamp;
 use kube::api::{DynamicObject, PartialObjectMeta};
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::protocol::names::Names;
@@ -83,6 +85,8 @@ pub(crate) struct ClusterEntry {
     ordered: bool,
     pvcs: Vec<PvcView>,
     dependents: DependentVersions,
+    /// When the agents' ServiceAccount was created.
+    account_created: Option<Timestamp>,
 }
 
 /// One cluster's objects, unpacked. The EtcdCluster stays untyped, because this release may be unable to decode it.
@@ -107,6 +111,7 @@ impl Cache {
         // Unpack outside the lock, which all watches and reconciliations need.
         let mut entry = self.lock().get(cluster)?.clone();
         self.locate(&mut entry.pods);
+        self.check_tokens(cluster, &mut entry.pods);
         Some(CachedCluster {
             cluster: entry.cluster?.unpack()?,
             set: entry.set?.unpack()?,
@@ -115,6 +120,14 @@ impl Cache {
             pvcs: entry.pvcs,
             dependents: entry.dependents,
         })
+    }
+
+    /// Marks the pods whose tokens may name a deleted ServiceAccount.
+    pub(crate) fn check_tokens(&self, cluster: &str, pods: &mut [PodView]) {
+        let account = self.lock().get(cluster).and_then(|entry| entry.account_created);
+        for pod in pods {
+            pod.check_token(account, Timestamp::now());
+        }
     }
 
     /// The versions of a cluster's dependents; `None` until [`Self::has_begun`].

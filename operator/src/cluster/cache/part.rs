@@ -228,6 +228,9 @@ where
     fn put(entry: &mut ClusterEntry, names: &Names, name: &str, object: Option<Self>) -> bool {
         let place = K::places(names).into_iter().find(|(_, expected)| expected == name);
         let metadata = object.as_ref().map(|object| &object.metadata);
+        if matches!(place, Some((Dependent::Account, _))) {
+            entry.account_created = metadata.and_then(|it| Some(it.creation_timestamp.as_ref()?.0));
+        }
         place.is_some_and(|(which, _)| entry.dependents.note(which, metadata))
     }
 

@@ -49,8 +49,8 @@ pub(crate) struct DataVersion {
     minors: MinorVersions,
     /// The name of the StatefulSet to take over, if its etcd version is unknown.
     silent: Option<String>,
-    /// Whether the founder still waits for its snapshot, so that any version may start from it.
-    awaits_snapshot: bool,
+    /// Whether the bootstrap waits for a snapshot or for pods that cannot run, so that any version may start.
+    awaits_bootstrap: bool,
 }
 
 /// The version, image and etcd options that the pods keep while the version in the spec has to wait.
@@ -93,7 +93,7 @@ impl DataVersion {
         });
         Self {
             planned,
-            awaits_snapshot,
+            awaits_bootstrap: awaits_snapshot || !formed && !observed.obstacles.is_empty(),
             silent: taken_over
                 .filter(|_| formed && present.is_none() && data.is_none())
                 .map(|set| set.name_any()),
@@ -179,7 +179,7 @@ impl DataVersion {
         if let Some((template, _)) = self
             .template
             .as_ref()
-            .filter(|_| !replaces_template && !self.awaits_snapshot)
+            .filter(|_| !replaces_template && !self.awaits_bootstrap)
         {
             self.minors.check(wanted.version, *template)?;
         }
@@ -255,7 +255,8 @@ impl DataVersion {
     /// The version to write to the birth record, if that has another one. `wanted` is the version of a StatefulSet that
     /// is about to be created: it is recorded before the first pod exists, because the pods may never all be ready.
     pub(crate) fn to_record(&self, wanted: Version) -> Option<Version> {
-        let first = self.recorded.is_none() || self.awaits_snapshot || (self.template.is_none() && self.data.is_none());
+        let first =
+            self.recorded.is_none() || self.awaits_bootstrap || (self.template.is_none() && self.data.is_none());
         let lowest = self.runs.map(|(lowest, _)| lowest);
         let note = lowest.or_else(|| first.then(|| self.default_version().unwrap_or(wanted)));
         note.filter(|note| self.recorded.as_ref() != Some(&note.to_string()))

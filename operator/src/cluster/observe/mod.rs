@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures::TryFutureExt;
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
-use k8s_openapi::jiff::Timestamp;
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::api::ListParams;
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::Reason;
@@ -36,6 +36,11 @@ mod revision;
 pub(crate) mod stateful_set;
 pub(crate) mod volumes;
 
+/// The time within which the kubelet renews an agent's token: 80% of its hour, and the next sync of the pod.
+const TOKEN_RENEWAL: SignedDuration = SignedDuration::from_mins(50);
+/// By how much the creation times from different API servers may disagree.
+const CLOCK_SLACK: SignedDuration = SignedDuration::from_secs(1);
+
 /// A cluster's objects as they were read.
 #[derive(Debug, Clone)]
 pub(crate) struct ObservedCluster {
@@ -52,7 +57,7 @@ pub(crate) struct ObservedCluster {
     /// The ControllerRevision of pods that have outlived their StatefulSet, or that of the operator's pod template if
     /// another writer has changed the template since.
     pub(crate) revision: Option<ControllerRevision>,
-    /// What keeps wanted pods from running, by seat.
+    /// What keeps pods from running, by seat.
     pub(crate) obstacles: BTreeMap<u32, Obstacle>,
     /// Whether the pods are selected by the labels of format version 1; see [`format_v1`].
     pub(crate) legacy_selector: bool,
@@ -64,6 +69,9 @@ pub(crate) struct PodView {
     pub(crate) name: String,
     pub(crate) seat: u32,
     pub(crate) uid: String,
+    pub(crate) created: Option<Timestamp>,
+    /// Whether the agent's token may name a deleted ServiceAccount. It is not read with the pod: the cache fills it in.
+    pub(crate) stale_token: bool,
     /// Whether the pod's `Ready` condition is true.
     pub(crate) ready: bool,
     /// When the pod became unready.
@@ -102,6 +110,11 @@ impl ObservedCluster {
     /// Whether the cluster may have a running member.
     pub(crate) fn is_running(&self) -> bool {
         self.pods.iter().any(PodView::may_run)
+    }
+
+    /// Whether the API server may reject an agent. No watch reports the end of that.
+    pub(crate) fn has_stale_tokens(&self) -> bool {
+        self.pods.iter().any(|pod| pod.stale_token)
     }
 
     /// The stored status, including the agents' fields; empty if there is none yet.
@@ -223,6 +236,13 @@ impl PodView {
         self.ready || self.node.is_some()
     }
 
+    /// Sets [`Self::stale_token`] from the creation time of the agents' ServiceAccount.
+    pub(crate) fn check_token(&mut self, account: Option<Timestamp>, now: Timestamp) {
+        let account = account.filter(|account| self.may_run() && now.duration_since(*account) < TOKEN_RENEWAL);
+        let times = account.zip(self.created);
+        self.stale_token = times.is_some_and(|(account, pod)| account.duration_since(pod) > CLOCK_SLACK);
+    }
+
     /// The seat's entry, unless an earlier pod wrote it.
     pub(crate) fn entry<'a>(&self, status: &'a EtcdClusterStatus) -> Option<&'a SeatStatus> {
         let is_own = |it: &&SeatStatus| it.name == self.name && it.pod_uid.as_ref().is_none_or(|uid| *uid == self.uid);
@@ -244,6 +264,8 @@ impl PodView {
         Some(Self {
             seat: names.seat_of_pod(&name).filter(|_| is_of_set(names, pod))?,
             uid: pod.uid()?,
+            created: pod.creation_timestamp().map(|time| time.0),
+            stale_token: false,
             ready: diagnose::pod::is_ready(pod),
             unready_since: diagnose::pod::unready_since(pod),
             silence: silence(pod),

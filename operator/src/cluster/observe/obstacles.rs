@@ -1,4 +1,4 @@
-//! Finds what keeps wanted pods from running. Events are read only for objects that have a problem and whose own status
+//! Finds what keeps pods from running. Events are read only for objects that have a problem and whose own status
 //! does not explain it.
 
 use std::collections::BTreeMap;
@@ -10,6 +10,7 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::{Client, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
+use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::crd::status::SeatStatus;
 use muster_api::protocol::names::Names;
 use muster_api::protocol::workload::replicas;
@@ -36,10 +37,10 @@ pub(super) struct ObstacleInput<'a> {
     pub(super) now: Timestamp,
 }
 
-/// Returns the obstacles by seat, for the seats within both the StatefulSet's replicas and `spec.size`.
+/// Returns the obstacles by seat, for the seats within the StatefulSet's replicas: the quorum may need one that has yet to leave.
 pub(super) async fn read(client: &Client, namespace: &str, sight: &ObstacleInput<'_>) -> BTreeMap<u32, Obstacle> {
     let events = Events::new(client, namespace, named(sight.cluster));
-    let wanted = replicas(sight.set).min(sight.cluster.spec.size.max(0) as u32);
+    let wanted = replicas(sight.set).min(MAX_SIZE as u32);
     let pod = |seat: u32| sight.pods.iter().find(|pod| pod.name_any() == sight.names.pod(seat));
     let missing = (0..wanted).any(|seat| pod(seat).is_none());
     let refusals = if missing {

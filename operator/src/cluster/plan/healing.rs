@@ -28,7 +28,7 @@ use crate::pki::later;
 
 mod guards;
 mod standing;
-mod suspects;
+pub(super) mod suspects;
 #[cfg(test)]
 mod tests;
 

@@ -7,6 +7,7 @@
 //!      ├─ origin               the birth record's keys for a restore, a migration or adopted volumes
 //!      ├─ copies               the facts for the gate, which permits the size, evictions and PVC deletions
 //!      ├─ size_input ─▶ size   the next scaling step
+//!      ├─ repair               whether a scale-down waits for a corrected pod
 //!      ├─ pod_template         the pod template to keep or revert to, if any
 //!      ├─ rollout              the outdated pods, and the next one to evict
 //!      ├─ healing              the next step in replacing a member whose node is gone
@@ -52,6 +53,7 @@ pub(crate) mod pod_annotations;
 pub(crate) mod pod_template;
 pub(crate) mod pvc_expansion;
 pub(crate) mod pvcs;
+mod repair;
 pub(crate) mod requeue;
 pub(crate) mod restore;
 pub(crate) mod retain;
@@ -116,7 +118,8 @@ pub(crate) fn plan(
     origin.extend(origin::settled(cluster, observed.record.as_ref(), published));
     let size_input = size_input::size_input(cluster, observed, published);
     let copies = copies::of(observed, published);
-    let (size, size_permit, size_hold) = permitted(size::plan(&size_input), &copies, cluster);
+    let size = repair::first(size::plan(&size_input), cluster, observed, published);
+    let (size, size_permit, size_hold) = permitted(size, &copies, cluster);
     let template = pod_template::kept(observed, cluster, &size);
     let rollout_input = RolloutInput::new(observed, published, cluster, &size, copies, now);
     let rollout = rollout::plan(&rollout_input, &size);

@@ -19,7 +19,7 @@ const SHORTEST: Duration = Duration::from_secs(3);
 const LONGEST: Duration = Duration::from_secs(30);
 /// The interval while certificates are awaited, and that of a cluster which has been unready for 30 s.
 const SLOW: Duration = Duration::from_secs(15);
-/// The interval while the root password or the backup before an upgrade is awaited, or a PVC is not watched.
+/// The interval while the root password, new tokens or the backup before an upgrade is awaited, or a PVC is not watched.
 const UNWATCHED: Duration = Duration::from_secs(60);
 /// The interval while PVCs fail to expand.
 const STUCK: Duration = Duration::from_secs(300);
@@ -58,7 +58,7 @@ pub(crate) fn when_settled(
             .filter(|_| !spec.paused)
             .map(|at| until(at, now)),
         awaits_certificates.then_some(SLOW),
-        (awaits_auth || awaits_backup || has_own_pvc).then_some(UNWATCHED),
+        (awaits_auth || awaits_backup || has_own_pvc || observed.has_stale_tokens()).then_some(UNWATCHED),
         (plan.expansion.small.is_some() && !spec.paused).then_some(STUCK),
     ];
     delays.into_iter().flatten().min()

@@ -2,7 +2,7 @@
 //!
 //! Ready pods are evicted one at a time, and only while all members are healthy. Unready pods go first, since the old
 //! template may be what breaks them. But a pod that was ready recently gets time to recover, and while new pods fail,
-//! only old pods that fail too are evicted.
+//! only old pods that fail too, or that have no member, are evicted.
 //!
 //! The plan is based on the StatefulSet as it was read, and stays valid if the reconciliation then writes it. The write
 //! is conditional on the resource version, so it returns the status that was read. If it changes the spec, Kubernetes
@@ -14,11 +14,14 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
+use kube::ResourceExt;
 use muster_api::Reason;
+use muster_api::crd::healing::DOWN_SINCE;
 use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase};
 use muster_api::gate::{Act, Copies, Permit};
 use muster_api::protocol::image::ETCDUTL;
 
+use super::healing::suspects;
 use super::size::{SizePlan, SizeStep};
 use super::{copies, origin};
 use crate::cluster::desired::DesiredCluster;
@@ -43,6 +46,8 @@ pub(crate) struct RolloutInput<'a> {
     pub(crate) pods: &'a [PodView],
     /// The seats whose pods cannot run, or whose etcd exits before it serves.
     pub(crate) failing: BTreeSet<u32>,
+    /// The seats that have lost their nodes, so that their pods say nothing about a template.
+    pub(crate) lost: BTreeSet<u32>,
     /// The seats whose agents report no member, so that there is no recovery to wait for.
     pub(crate) memberless: BTreeSet<u32>,
     /// The seats that need another image before they can recover or bootstrap the cluster.
@@ -166,7 +171,9 @@ impl<'a> RolloutInput<'a> {
             it.reason == Reason::EtcdutlMissing.name() || it.quorum == Quorum::Lost && it.lacks(ETCDUTL)
         });
         let ready = |seat: u32| observed.pods.iter().any(|pod| pod.seat == seat && pod.ready);
+        let lost = set.and_then(|set| set.annotations().get(DOWN_SINCE));
         Self {
+            lost: lost.iter().flat_map(|text| suspects::parse(text).into_keys()).collect(),
             failing: observed.obstacles.keys().copied().chain(without_start).collect(),
             memberless: memberless.map(|(seat, _)| seat).collect(),
             await_image: await_image.map(|(seat, _)| seat).collect(),
@@ -266,28 +273,37 @@ impl<'a> RolloutInput<'a> {
         (self.old_members > 0 && self.wanted as usize + self.old_members < 3).then_some(RolloutHold::TooFewVoters)
     }
 
-    /// The unready pods that are due. While the cluster has a quorum, each replacement must be ready before the next
-    /// eviction, because Kubernetes may mark several healthy pods as unready.
+    /// The unready pods that are due. An unready pod may still vote. So while the cluster has a quorum that may depend on one,
+    /// each replacement must be ready before the next eviction.
     fn broken(&self, mut outdated: Vec<&'a PodView>) -> Vec<&'a PodView> {
         let is_replaced = |seat: &u32| {
             let pod = self.pods.iter().find(|pod| pod.seat == *seat);
             pod.is_none_or(|pod| pod.terminating || !pod.ready && !self.is_outdated(pod))
         };
         let replaced: Vec<u32> = (0..self.wanted).filter(is_replaced).collect();
-        if self.serves && !replaced.is_empty() {
+        if self.serves && !replaced.is_empty() && !self.has_ready_quorum() {
             return Vec::new();
         }
         let fails = |seat: u32| self.failing.contains(&seat);
-        // The new template may be the cause, but it cannot harm old pods that fail too.
-        let new_ones_fail = replaced.into_iter().any(fails);
+        // The new template may be the cause, but it cannot harm old pods that fail too, or that have no member.
+        let new_ones_fail = replaced
+            .into_iter()
+            .any(|seat| fails(seat) && !self.lost.contains(&seat));
         let is_gone = |pod: &PodView| {
             let lasts = pod.unready_since.map(|since| self.now.duration_since(since));
             let has_had_time = lasts.is_some_and(|lasts| lasts >= TIME_TO_COME_BACK);
-            let waits_in_vain = self.memberless.contains(&pod.seat) || self.await_image.contains(&pod.seat);
-            fails(pod.seat) || !new_ones_fail && (has_had_time || waits_in_vain)
+            let has_nothing_to_lose = fails(pod.seat) || self.memberless.contains(&pod.seat);
+            has_nothing_to_lose || !new_ones_fail && (has_had_time || self.await_image.contains(&pod.seat))
         };
         outdated.retain(|pod| !pod.ready && !pod.terminating && is_gone(pod));
         outdated
+    }
+
+    /// Whether the voters in ready pods are a quorum by themselves.
+    fn has_ready_quorum(&self) -> bool {
+        let voters = || self.members.iter().filter(|member| member.role != Role::Learner);
+        let votes = |pod: &&PodView| pod.ready && !pod.terminating && voters().any(|voter| voter.name == pod.name);
+        2 * (self.pods.iter().filter(votes).count() + self.old_members_live) > voters().count()
     }
 
     /// Whether all wanted seats are ready voters, and no member is joining or leaving.
@@ -298,8 +314,9 @@ impl<'a> RolloutInput<'a> {
             .iter()
             .filter(|member| member.role == Role::Voter && member.started)
             .count();
-        ready == (0..self.wanted).collect()
-            && voters == self.members.len()
-            && voters == self.wanted as usize + self.old_members
+        let (listed, expected) = (self.members.len(), self.wanted as usize + self.old_members);
+        // Rejected agents cannot publish a promotion until their pods are replaced. But only a voter's pod is ready.
+        let is_frozen = self.pods.iter().any(|pod| pod.stale_token);
+        ready == (0..self.wanted).collect() && listed == expected && (voters == listed || is_frozen)
     }
 }

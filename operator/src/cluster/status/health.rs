@@ -413,8 +413,10 @@ impl<'a> HealthInput<'a> {
             });
         }
         let replaced = (self.outdated > 0).then(|| {
+            let follows = self.cluster.spec.size < self.plan.size && self.size_hold.is_none();
+            let then = if follows { " The scale-down follows." } else { "" };
             format!(
-                "{} of {} pods are waiting to be replaced, one at a time.",
+                "{} of {} pods are waiting to be replaced, one at a time.{then}",
                 self.outdated, self.plan.size
             )
         });

@@ -38,6 +38,17 @@ impl Obstacle {
         }
     }
 
+    /// Whether a PVC is refused, or gets no volume.
+    pub(crate) fn awaits_volume(&self) -> bool {
+        let signs = [
+            "unbound immediate PersistentVolumeClaims",
+            "did not have enough free storage",
+            "didn't find available persistent volumes",
+            "persistentvolumeclaims \"",
+        ];
+        self.reason == Reason::ProvisioningFailed || signs.iter().any(|words| self.clause.contains(words))
+    }
+
     /// Whether the kubelet does not find the path of a `local` or `hostPath` volume, as on a node that has a new disk.
     pub(crate) fn lacks_volume(&self) -> bool {
         let has = |words: &str| self.clause.contains(words);

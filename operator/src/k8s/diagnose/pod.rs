@@ -35,6 +35,8 @@ const BACK_OFF: &str = "Back-off pulling image ";
 
 /// How long a pod may be unscheduled before that is reported. The scheduler waits while volumes are provisioned.
 const SCHEDULING: SignedDuration = SignedDuration::from_secs(4);
+/// The same for a pod of which no scheduler has said anything, which is also the case while a chosen node gets its volume.
+const IGNORED: SignedDuration = SignedDuration::from_secs(60);
 /// How long after a pod's grace period its node may take to confirm the termination.
 pub(super) const ENDING: SignedDuration = SignedDuration::from_secs(60);
 /// How long a container must run before its last termination is ignored. The kubelet resets its backoff after the same
@@ -46,7 +48,8 @@ pub(crate) fn obstacle(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     if is_ready(pod) {
         return None;
     }
-    unscheduled(pod, now).or_else(|| containers(pod).find_map(|container| held_up(container, now)))
+    let unscheduled = unscheduled(pod, now).or_else(|| ignored(pod, now));
+    unscheduled.or_else(|| containers(pod).find_map(|container| held_up(container, now)))
 }
 
 /// Whether the pod's `Ready` condition is true.
@@ -114,6 +117,16 @@ fn unscheduled(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
             Reason::Unschedulable,
             introduced("the pod cannot be scheduled", message),
         )
+    })
+}
+
+/// The obstacle of a pod that no scheduler has looked at. It has neither conditions nor Events.
+fn ignored(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
+    let status = pod.status.as_ref()?;
+    let is_untouched = status.phase.as_deref() == Some("Pending") && status.conditions.is_none();
+    (is_untouched && since(pod.metadata.creation_timestamp.as_ref(), now)? >= IGNORED).then(|| {
+        let clause = "no scheduler has placed the pod: check its schedulerName, and that its PVC is being provisioned";
+        Obstacle::new(Reason::Unschedulable, clause)
     })
 }
 

@@ -35,7 +35,8 @@ pub(super) fn text(down: &DownSince) -> String {
     entries.join(",")
 }
 
-fn parse(text: &str) -> DownSince {
+/// Reads the value of [`DOWN_SINCE`].
+pub(crate) fn parse(text: &str) -> DownSince {
     let entry = |entry: &str| {
         let (seat, since) = entry.split_once('=')?;
         Some((seat.parse().ok()?, since.parse().ok()?))

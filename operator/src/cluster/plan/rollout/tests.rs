@@ -76,6 +76,7 @@ fn rollout<'a>(pods: &'a [PodView], members: &'a [MemberStatus]) -> RolloutInput
         revision: Some("new"),
         pods,
         failing: BTreeSet::new(),
+        lost: BTreeSet::new(),
         memberless: BTreeSet::new(),
         await_image: BTreeSet::new(),
         serves: true,
@@ -149,6 +150,16 @@ fn nothing_is_replaced_while_membership_is_not_what_is_wanted() {
     for members in [voters(2), voters(4), learner, unstarted, Vec::new()] {
         assert_eq!(next(&rollout(&pods, &members)), None, "{members:?}");
     }
+}
+
+#[test]
+fn a_promotion_that_rejected_agents_cannot_publish_does_not_hold_their_restart() {
+    let (mut pods, mut members) = (pods(&["old"; 3]), voters(3));
+    (pods[2].stale_token, members[0].role) = (true, Role::Learner);
+    assert_eq!(next(&rollout(&pods, &members)), Some(1));
+    assert_eq!(next(&rollout(&pods, &voters(4))), None);
+    pods[0].ready = false;
+    assert_eq!(next(&rollout(&pods, &members)), None);
 }
 
 #[test]

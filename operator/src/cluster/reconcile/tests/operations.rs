@@ -2,13 +2,15 @@
 //! them. The cluster must become `Ready` with all that was asked for, or stop with a message whose command leads there.
 //!
 //! `operator` is one reconciliation without its requests. `kubernetes` and `agents` are simple models of the other side,
-//! and `administrator` changes the spec and follows advice.
+//! and `administrator` changes the spec and follows advice. `alarms` and `mistakes` are further searches in the same world.
 
 mod administrator;
 mod agents;
 mod alarms;
 mod kubernetes;
+mod mistakes;
 mod operator;
+mod settings;
 mod world;
 
 use muster_api::crd::healing::HealingMode;

@@ -1,6 +1,7 @@
 //! The messages about slow, hung and failing disks.
 
 use muster_api::Reason;
+use muster_api::crd::seat_messages;
 use muster_api::crd::slow_disk::describe;
 
 use super::HealthInput;
@@ -11,17 +12,10 @@ impl HealthInput<'_> {
         let pod = self.pods.iter().find(|it| it.name == pod)?;
         let seat = pod.entry(self.status)?;
         (pod.disk_hangs(self.status) || seat.reason == Reason::VolumeUnreadable.name()).then(|| {
-            let volume = match self.cluster.spec.pvc {
-                Some(_) => format!("PVC {}", self.names().claim(pod.seat)),
-                None => "the ephemeral volume".to_owned(),
-            };
-            let node = pod
-                .node
-                .as_ref()
-                .map(|node| format!(" on node {node}"))
-                .unwrap_or_default();
+            let pvc = self.cluster.spec.pvc.as_ref().map(|_| self.names().claim(pod.seat));
+            let volume = seat_messages::volume(pvc.as_deref(), pod.node.as_deref());
             format!(
-                "{} ({}, {}): {volume}{node}: {}.",
+                "{} ({}, {}): {volume}: {}.",
                 seat.name, seat.phase, seat.reason, seat.why
             )
         })

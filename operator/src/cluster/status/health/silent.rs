@@ -1,6 +1,7 @@
 //! The messages about seats that are out of reach: of Kubernetes, or of the leader.
 
 use muster_api::crd::status::SeatStatus;
+use muster_api::reasons::cure::Cure;
 
 use super::HealthInput;
 use crate::cluster::observe::PodView;
@@ -12,6 +13,22 @@ impl HealthInput<'_> {
         let silent = self.current_seats().filter_map(|seat| self.silence(seat));
         let silent: Vec<String> = silent.collect();
         (!silent.is_empty()).then(|| format!("{}. status.seats shows the last known state.", silent.join(". ")))
+    }
+
+    /// The message about agents whose tokens name a deleted ServiceAccount. They cannot report that themselves.
+    pub(super) fn stale_tokens(&self) -> Option<String> {
+        let pods = Vec::from_iter(self.pods.iter().filter(|pod| pod.stale_token).map(|pod| &*pod.name));
+        (!pods.is_empty()).then(|| {
+            let stays = self.pods.iter().any(|pod| pod.stale_token && !pod.terminating);
+            let cure = (stays && self.outdated == 0 && !self.unseen).then(|| format!("; {}", self.cure(&Cure::RenewTokens)));
+            format!(
+                "ServiceAccount {} was recreated, so the API server rejects the agents of {} until the kubelet renews their \
+                 tokens, within 50 min. Meanwhile their status is stale, and their members cannot leave{}.",
+                self.names().agent_account(),
+                pods.join(", "),
+                cure.unwrap_or_default()
+            )
+        })
     }
 
     /// The message about members to which the leader has no connection. Kubernetes takes a minute to notice a lost node.

@@ -1,16 +1,14 @@
 //! Finds the worst problem of a cluster, and its reason and message.
 
 use muster_api::Reason;
+use muster_api::crd::seat_messages::CUT_OFF;
 use muster_api::crd::status::{Quorum, Role, SeatPhase, SeatStatus};
+use muster_api::reasons::cure::{Cure, Installer, Site};
 
 use super::HealthInput;
 use crate::cluster::plan::rollout::RolloutHold;
 use crate::cluster::plan::size::SizeStep;
 use crate::k8s::diagnose::Obstacle;
-
-/// The message of a seat that has no leader beside a quorum.
-const CUT_OFF: &str =
-    "this member has no leader, but other members report a quorum; check the network between the pods";
 
 /// A problem that makes a cluster `Degraded`.
 pub(super) struct Trouble {
@@ -92,6 +90,9 @@ impl HealthInput<'_> {
         if !progressing && !self.unready().is_empty() {
             return trouble(Reason::MembersNotReady, self.waiting_seats());
         }
+        if let Some(message) = self.stale_tokens() {
+            return trouble(Reason::ApiServerRefused, message);
+        }
         if let Some(message) = self.unreachable().filter(|_| !progressing) {
             return trouble(Reason::MembersNotReady, message);
         }
@@ -126,6 +127,15 @@ impl HealthInput<'_> {
     /// A command of the plugin for the cluster's namespace. kubectl accepts no flag before a plugin's name.
     pub(super) fn muster(&self, arguments: &str) -> String {
         format!("kubectl muster {arguments}{}", self.cluster.spec.namespace_flag())
+    }
+
+    /// A cure with its commands for this cluster, as a clause.
+    pub(super) fn cure(&self, cure: &Cure) -> String {
+        cure.message(Site {
+            installer: Installer::Operator,
+            namespace: self.cluster.spec.namespace.as_deref().unwrap_or("default"),
+            name: self.names().cluster(),
+        })
     }
 
     /// The message about a cluster that was copied from another namespace together with its volumes.
@@ -238,7 +248,8 @@ impl HealthInput<'_> {
         unready.filter_map(|seat| Some((seat, self.obstacles.get(&seat)?)))
     }
 
-    /// The messages about faulty disks, pods that Kubernetes cannot run or evict, and acts that wait for the data's sake.
+    /// The messages about faulty disks, pods that Kubernetes cannot run or evict, rejected agents, and acts that wait for the
+    /// data's sake.
     pub(super) fn hindrances(&self) -> Vec<String> {
         let obstacles = self.obstructed().filter_map(|(seat, _)| self.seat_sentence(seat));
         let refusal = self
@@ -246,7 +257,33 @@ impl HealthInput<'_> {
             .map(|refusal| format!("{}.", refusal.trim_end_matches('.')));
         let held = self.hold.map(|hold| self.held_rollout(hold));
         let held = held.into_iter().chain(self.size_hold.map(str::to_owned));
-        self.disk_faults().chain(obstacles).chain(refusal).chain(held).collect()
+        let faults = self.disk_faults().chain(obstacles).chain(self.stale_tokens());
+        faults.chain(refusal).chain(held).chain(self.crowded_out()).collect()
+    }
+
+    /// The message about a rollout that waits for new pods, to which the outdated pods may leave no room. Only a user can tell
+    /// that from a new template that fits nowhere.
+    fn crowded_out(&self) -> Option<String> {
+        let (unready, members) = (self.unready(), self.seats_of(|_| true));
+        let first = *unready.first()?;
+        let has_no_room =
+            |it: &Obstacle| matches!(it.reason, Reason::Unschedulable | Reason::FailedCreate) && !it.awaits_volume();
+        let helps = if first > 0 {
+            self.obstacles.get(&first).is_some_and(has_no_room) && unready.iter().all(|seat| !members.contains(seat))
+        } else {
+            // Without a quorum, hibernation costs nothing, unless the storage is ephemeral.
+            let is_repelled = self
+                .obstructed()
+                .any(|(_, it)| it.clause.contains("existing pods anti-affinity"));
+            is_repelled && self.quorum() == Quorum::Lost && self.cluster.spec.pvc.is_some()
+        };
+        (self.outdated > 0 && helps).then(|| {
+            format!(
+                "The rollout waits for the new pods. If the anti-affinity or the requests of outdated pods keep them out, \
+                 {}.",
+                self.cure(&Cure::MakeRoom(first))
+            )
+        })
     }
 
     /// The messages of the unready seats.
@@ -330,11 +367,15 @@ impl HealthInput<'_> {
             return Some(fault);
         }
         if let Some(obstacle) = self.obstacles.get(&seat).filter(|_| self.unready().contains(&seat)) {
-            let cure = obstacle.lacks_volume().then(|| {
+            let cure = if obstacle.lacks_volume() {
                 let command = self.muster(&format!("replace {} {seat}", self.names()));
                 format!(" If the disk is gone for good, replace the member: `{command}`.")
-            });
-            return Some(format!("{pod}: {}.{}", obstacle.clause, cure.unwrap_or_default()));
+            } else if obstacle.awaits_volume() && self.cluster.spec.pvc.is_some() {
+                format!(" Check spec.storage; {}.", self.cure(&Cure::NewPvc(seat)))
+            } else {
+                String::new()
+            };
+            return Some(format!("{pod}: {}.{cure}", obstacle.clause));
         }
         self.status
             .seats

@@ -6,7 +6,10 @@ use muster_api::crd::tls::{PlaintextClients, TlsMode};
 use muster_api::gate::Act;
 use muster_api::protocol::orders::replacement::{Order, REPLACE};
 use muster_api::protocol::rollback::order::ROLLBACK;
+use muster_api::protocol::workload::RESTARTED_AT;
+use muster_api::reasons::cure::{Installer, Site, Step};
 
+use super::settings::is_wrong;
 use super::world::{World, names};
 use crate::cluster::plan::copies;
 use crate::cluster::precedence::Operation;
@@ -14,6 +17,22 @@ use crate::cluster::precedence::Operation;
 /// The word that follows `start` in `text`.
 fn after<'a>(text: &'a str, start: &str) -> Option<&'a str> {
     text.split_once(start)?.1.split([' ', '`', '"']).next()
+}
+
+fn offers(text: &str, step: &Step) -> bool {
+    let site = Site {
+        installer: Installer::Operator,
+        namespace: "ns",
+        name: "db",
+    };
+    step.command(site).is_some_and(|command| text.contains(&command))
+}
+
+/// The first seat that `text` offers to replace.
+fn seat_to_replace(text: &str) -> Option<u32> {
+    let mut offers = text.split("kubectl muster replace db ").skip(1);
+    let named = after(text, "kubectl muster replace db db-").and_then(|seat| seat.parse().ok());
+    named.or_else(|| offers.find_map(|rest| after(rest, "")?.parse().ok()))
 }
 
 impl World {
@@ -83,10 +102,11 @@ impl World {
             self.lost_nodes.clear();
             self.observed.pods.retain(|pod| pod.node.is_some());
             "repair the node".to_owned()
-        } else if let Some(seat) =
-            after(&text, "kubectl muster replace db db-").or(after(&text, "kubectl muster replace db "))
-        {
-            self.replace(seat.parse().unwrap())?;
+        } else if offers(&text, &Step::Restart) {
+            self.restart();
+            "restart".to_owned()
+        } else if let Some(seat) = seat_to_replace(&text) {
+            self.replace(seat)?;
             format!("replace {seat}")
         } else if let Some(node) = after(&text, "kubectl delete node ") {
             self.delete_node(node);
@@ -97,6 +117,9 @@ impl World {
         } else if text.contains("exceeded quota") && self.etcd.alarm.is_none() {
             self.most_pods = u32::MAX;
             "raise the ResourceQuota".to_owned()
+        } else if let Some(size) = (0..9).find(|size| offers(&text, &Step::Scale(*size))) {
+            self.observed.cluster.spec.size = size as i32;
+            format!("scale to {size} for now")
         } else {
             return Err("no message has a command".into());
         };
@@ -107,13 +130,46 @@ impl World {
         Ok(())
     }
 
+    /// What `kubectl rollout restart` does.
+    fn restart(&mut self) {
+        let set = self.observed.set.as_mut().unwrap();
+        let metadata = set.spec.as_mut().unwrap().template.metadata.get_or_insert_default();
+        let annotations = metadata.annotations.get_or_insert_default();
+        annotations.insert(RESTARTED_AT.into(), self.now.to_string());
+        *set.metadata.generation.as_mut().unwrap() += 1;
+    }
+
+    /// Has the operator recreate a StatefulSet whose PVC template has gained or lost a mistake.
+    fn renew_claim_template(&mut self) {
+        if is_wrong(&self.observed.cluster.spec.storage) != self.claim_symptom().is_some() {
+            self.observed.set = None;
+            self.reconcile();
+        }
+    }
+
+    fn delete_seat(&mut self, seat: u32) {
+        self.renew_claim_template();
+        self.observed
+            .pvcs
+            .iter_mut()
+            .for_each(|pvc| pvc.deleted |= pvc.seat == seat);
+        self.delete_pod(seat);
+    }
+
     fn delete_node(&mut self, node: &str) {
         self.observed.pods.retain(|pod| pod.node.as_deref() != Some(node));
     }
 
     /// What `kubectl muster replace` does, with the deletion of a lost node that it asks for.
     fn replace(&mut self, seat: u32) -> Result<(), String> {
-        let (status, pod) = (self.observed.published(), self.pod(seat).cloned().ok_or("no pod")?);
+        let status = self.observed.published();
+        let copies = copies::of(&self.observed, &status);
+        if copies.is_vacant(seat) {
+            copies.permit(Act::Replace(seat)).map_err(|hold| copies.cause(&hold))?;
+            self.delete_seat(seat);
+            return Ok(());
+        }
+        let pod = self.pod(seat).cloned().ok_or("no pod")?;
         let is_settled = self.observed.pods.iter().all(|pod| pod.ready);
         if self
             .is_sound(seat)
@@ -148,11 +204,7 @@ impl World {
             self.annotate(REPLACE, Some(order.to_string()));
             return Ok(());
         }
-        self.observed
-            .pvcs
-            .iter_mut()
-            .for_each(|pvc| pvc.deleted |= pvc.seat == seat);
-        self.delete_pod(seat);
+        self.delete_seat(seat);
         if let Some(node) = pod.node.as_ref().filter(|_| !self.has_node(&pod)) {
             self.delete_node(node);
         }

@@ -53,7 +53,8 @@ impl Etcd {
 
 impl World {
     fn runs(&self, seat: u32) -> bool {
-        self.pod(seat).is_some_and(|pod| !pod.terminating && self.has_node(pod))
+        self.pod(seat)
+            .is_some_and(|pod| !pod.terminating && self.has_node(pod) && !self.is_broken(pod))
     }
 
     fn volume(&self, seat: u32) -> Option<&String> {
@@ -213,7 +214,8 @@ impl World {
         };
         let is_surplus = |seat: &u32| {
             let is_stalled = !voters.contains(seat) && !self.is_live(*seat);
-            *seat >= wanted || is_stalled || self.runs(*seat) && !self.has_data(*seat)
+            let is_rejected = self.is_live(*seat) && self.pod(*seat).is_some_and(|pod| pod.stale_token);
+            *seat >= wanted && !is_rejected || is_stalled || self.runs(*seat) && !self.has_data(*seat)
         };
         if let Some(seat) = seats.iter().copied().filter(is_surplus).rfind(may_remove) {
             self.remove(seat);
@@ -268,7 +270,10 @@ impl World {
         let ready: Vec<u32> = voters.into_iter().filter(|it| serves && self.is_live(*it)).collect();
         for pod in &mut self.observed.pods {
             pod.ready = ready.contains(&pod.seat) && !matches!(self.etcd.alarm, Some(Alarm::Corrupt(_)));
-            pod.unready_since = pod.unready_since.or(Some(now)).filter(|_| !pod.ready);
+            pod.unready_since = pod
+                .unready_since
+                .or(Some(now))
+                .filter(|_| !pod.ready && pod.node.is_some());
         }
         let entries: Vec<SeatStatus> = (0..10).filter(|it| self.runs(*it)).map(|it| self.entry(it)).collect();
         let seats = &mut self.status().seats;

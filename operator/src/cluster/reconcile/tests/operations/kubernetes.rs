@@ -6,6 +6,7 @@ use k8s_openapi::jiff::SignedDuration;
 use muster_api::Reason;
 use muster_api::protocol::workload::replicas;
 
+use super::settings::{Symptom, is_wrong};
 use super::world::{World, names};
 use crate::cluster::observe::volumes::wanted_bytes;
 use crate::cluster::observe::{PodView, PvcView, VolumeView};
@@ -47,9 +48,10 @@ impl World {
         let is_same = |(_, known): &(&String, _)| *known == template;
         let known = self.templates.iter().find(is_same).map(|(name, _)| name.clone());
         let revision = known.unwrap_or_else(|| digest(template));
-        self.templates
-            .entry(revision.clone())
-            .or_insert_with(|| template.clone());
+        if !self.templates.contains_key(&revision) {
+            self.templates.insert(revision.clone(), template.clone());
+            self.wrong.extend(is_wrong(template).then(|| revision.clone()));
+        }
         set.status = Some(StatefulSetStatus {
             observed_generation: set.metadata.generation,
             update_revision: Some(revision.clone()),
@@ -63,7 +65,7 @@ impl World {
             .filter(|pvc| !pvc.deleted || is_used(pvc.seat));
         self.observed.pvcs = kept.cloned().collect();
         let missing: Vec<u32> = (0..replicas.min(self.most_pods))
-            .filter(|seat| self.pod(*seat).is_none())
+            .filter(|seat| self.pod(*seat).is_none() && self.refusal(*seat, &revision).is_none())
             .collect();
         let is_stuck = |pod: &PodView| pod.node.is_some() && !self.has_node(pod);
         let kept = self
@@ -75,7 +77,9 @@ impl World {
         missing.into_iter().for_each(|seat| self.create_pod(seat, &revision));
         self.observed.pods.sort_by_key(|pod| pod.seat);
         (replicas..10).for_each(|seat| self.delete_pod(seat));
+        self.schedule_crowded();
         self.notice_lost_nodes(replicas);
+        self.notice_mistakes(replicas, &revision);
         self.expand_volumes();
     }
 
@@ -89,7 +93,7 @@ impl World {
                 uid: format!("pvc-{serial}"),
                 created: Some(Time(self.now)),
                 labelled: true,
-                bound: true,
+                bound: self.claim_symptom() != Some(Symptom::NoVolume),
                 node: Some(format!("node-{serial}")),
                 volume: Some(Box::new(VolumeView {
                     asked: bytes,
@@ -106,20 +110,27 @@ impl World {
             since: self.now,
             deadline: None,
         };
+        let symptom = self.symptom_of(revision);
+        let is_ignored = !pvc.bound || matches!(symptom, Some(Symptom::Ignored | Symptom::Crowds));
+        let is_held = is_ignored || symptom == Some(Symptom::NoNode) || self.is_crowded();
+        // The scheduler blames a local volume on all other nodes, whatever is wrong on its own.
+        let is_stranded = !is_ignored && (node.is_none() || is_held && pvc.used_by.is_some());
+        let node = node.filter(|_| !is_held);
         self.observed.pods.push(PodView {
+            created: Some(self.now),
             name: names().pod(seat),
             seat,
             uid: format!("pod-{serial}"),
             revision: Some(revision.to_owned()),
             unready_since: node.as_ref().map(|_| self.now),
-            absence: node.is_none().then_some(stranded),
+            absence: is_stranded.then_some(stranded),
             node,
             ..PodView::default()
         });
     }
 
     fn notice_lost_nodes(&mut self, replicas: u32) {
-        let (now, wanted) = (self.now, replicas.min(self.observed.cluster.spec.size as u32));
+        let now = self.now;
         self.observed.obstacles.clear();
         let refused = Obstacle {
             reason: Reason::FailedCreate,
@@ -127,7 +138,7 @@ impl World {
         };
         self.observed
             .obstacles
-            .extend((self.most_pods..wanted).map(|seat| (seat, refused.clone())));
+            .extend((self.most_pods..replicas).map(|seat| (seat, refused.clone())));
         for pod in &mut self.observed.pods {
             let reason = match &pod.node {
                 None => Some(Reason::Unschedulable),
@@ -146,7 +157,7 @@ impl World {
                     None
                 }
             };
-            let obstacle = reason.filter(|_| pod.seat < wanted).map(|reason| Obstacle {
+            let obstacle = reason.filter(|_| pod.seat < replicas).map(|reason| Obstacle {
                 reason,
                 clause: reason.to_string(),
             });

@@ -62,7 +62,13 @@ impl World {
         if !self.write_set(prepared.set) {
             self.heal(&plan.healing);
             let evict = plan.rollout.evict.as_ref().filter(|_| plan.healing.step.is_none());
+            let must_serve = self.has_quorum() && self.etcd.voters().len() >= 3;
+            let is_noticed = observed.pods.iter().all(|pod| !pod.ready || self.is_live(pod.seat));
             evict.iter().for_each(|(pod, _)| self.delete_pod(pod.seat));
+            assert!(
+                self.has_quorum() || !(must_serve && is_noticed),
+                "an eviction costs the quorum"
+            );
         }
         self.write_pvcs(&plan);
         let refusal = self.snapshot_refusal();

@@ -12,6 +12,7 @@ use muster_api::protocol::names::Names;
 use serde_json::json;
 
 use super::agents::Etcd;
+use super::settings::Symptom;
 use crate::backup::job::observe::JobView;
 use crate::cluster::observe::{ObservedCluster, PodView};
 use crate::cluster::precedence::Operation;
@@ -22,6 +23,7 @@ const IDLE_ROUNDS: usize = 5;
 const IDLE_TIME: SignedDuration = SignedDuration::from_mins(20);
 const MOST_ROUNDS: usize = 400;
 
+#[derive(Clone)]
 pub(super) struct World {
     pub(super) observed: ObservedCluster,
     pub(super) etcd: Etcd,
@@ -32,6 +34,12 @@ pub(super) struct World {
     pub(super) doomed: Option<u32>,
     /// The pods that a ResourceQuota allows.
     pub(super) most_pods: u32,
+    /// What a template with a wrong value causes.
+    pub(super) symptom: Option<Symptom>,
+    /// The revisions whose templates have a wrong value.
+    pub(super) wrong: BTreeSet<String>,
+    /// The seats that exceed the memory limit of a revision.
+    pub(super) starved: BTreeSet<(u32, String)>,
     /// The Job of a rollback.
     pub(super) job: Option<JobView>,
     /// The number of the present CA bundle, and of the last one of a rotation.
@@ -72,6 +80,9 @@ impl World {
             lost_nodes: BTreeSet::new(),
             doomed: None,
             most_pods: u32::MAX,
+            symptom: None,
+            wrong: BTreeSet::new(),
+            starved: BTreeSet::new(),
             job: None,
             bundles: (0, 0),
             has_backup: false,
