@@ -1,7 +1,9 @@
 //! Muster on Kubernetes: installation, validation, RBAC, networking, monitoring, the plugin and the manual.
 
 mod assigned_user_ids;
+mod busy_node;
 mod connection_flood;
+mod corrections;
 mod dashboards;
 mod deleted_objects;
 mod diagnostics;
@@ -38,6 +40,8 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     inherited_metadata::SCENARIOS,
     pod_start_errors::SCENARIOS,
     etcd_start_errors::SCENARIOS,
+    corrections::SCENARIOS,
+    busy_node::SCENARIOS,
     foreign_objects::SCENARIOS,
     connection_flood::SCENARIOS,
     deleted_objects::SCENARIOS,
