@@ -12,8 +12,8 @@ use crate::sidecar::member::LocalMember;
 
 /// How long each Status request to a new learner is waited for. A later response counts in the next iteration.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_millis(40);
-/// The timeout for its metrics.
-const METRICS_TIMEOUT: Duration = Duration::from_millis(200);
+/// The timeout for its metrics, which are slow while several pods start on its node.
+const METRICS_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Observer {
     /// Checks whether the local etcd is a new learner that is stalled.

@@ -71,7 +71,7 @@ fn own_promotion(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, 
         && now.since(*memory.held_since.get_or_insert(now)) < TIME_TO_HOLD
     {
         let why = format!("caught up; waiting for {seat} to be added first, which this promotion would delay");
-        return Err(wait(Reason::AwaitingMembers, why).reading(again));
+        return Err(wait(Reason::AwaitingMembers, why).reading([Need::List(Some(cluster))]));
     }
     quorum::may_promote(list, &observed.live(cluster, now), me).map_err(|(reason, why)| {
         wait(reason, format!("caught up, but cannot be promoted yet: {why}")).reading(again)

@@ -51,9 +51,10 @@ pub(crate) fn wait_in_line(
     let wait = |reason, why: String| {
         let draft = Draft::wait(Phase::Waiting, reason, why, TURN_INTERVAL).reading([Need::List(Some(list.cluster))]);
         match slots {
-            Slots::One => draft,
+            // Polling every pod from every waiting seat would take CPU from the one that is joining.
+            Slots::One | Slots::Several => draft,
             // The turn depends on which other seats are about to join, and on the newest member's report.
-            Slots::Several | Slots::Uneven => draft.reading([Need::Peers]),
+            Slots::Uneven => draft.reading([Need::Peers]),
         }
     };
     if known.iter().any(|report| report.downgrades) {

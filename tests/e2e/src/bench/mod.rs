@@ -40,6 +40,9 @@ pub(crate) struct Plan {
     /// The only subject to measure.
     #[arg(long)]
     only: Option<Subject>,
+    /// Measure only 1→5, and the creation of five plain pods.
+    #[arg(long, conflicts_with = "only")]
+    scale_up: bool,
     /// The seconds for which an idle cluster is measured; 0 measures only the steps.
     #[arg(long, default_value_t = 60)]
     rest: u64,
@@ -104,17 +107,19 @@ async fn measure_version(cx: &Ctx, plan: &Plan, dns: &str, results: &mut Results
         };
         let measures = |subject| plan.only.is_none_or(|only| only == subject);
         if measures(Subject::Floor) {
-            for size in [1, 3, 5] {
+            for size in [1, 3, 5].into_iter().filter(|size| *size == 5 || !plan.scale_up) {
                 for (step, seconds) in steps::floor(cx, &format!("floor{size}-{round}"), size).await? {
                     record(Subject::Floor, &step, seconds);
                 }
             }
         }
         if measures(Subject::Muster) {
-            let mut times = steps::walk(&cx.cluster(&format!("walk-{round}")), &[3, 5, 3, 1, 5]).await?;
-            times.extend(steps::walk(&cx.cluster(&format!("five-{round}")), &[5]).await?);
-            times.extend(steps::create_3(&cx.cluster(&format!("three-{round}"))).await?);
-            times.push(steps::chart(cx, &format!("chart-{round}")).await?);
+            let mut times = steps::walk(&cx.cluster(&format!("five-{round}")), &[5]).await?;
+            if !plan.scale_up {
+                times.extend(steps::walk(&cx.cluster(&format!("walk-{round}")), &[3, 5, 3, 1, 5]).await?);
+                times.extend(steps::create_3(&cx.cluster(&format!("three-{round}"))).await?);
+                times.push(steps::chart(cx, &format!("chart-{round}")).await?);
+            }
             for (step, seconds) in times {
                 record(Subject::Muster, &step, seconds);
             }
