@@ -307,7 +307,7 @@ mod tests {
                 message: String::new(),
             }),
             restarted_seconds_ago: None,
-            awaits_turn: false,
+            awaits_turn: true,
             room: Some(RoomReport::default()),
             adoptable_revision: None,
             highest_revision: None,
@@ -316,17 +316,15 @@ mod tests {
             "cluster": "db", "namespace": "ns", "seat": 1, "pod": "db-1", "podUID": "u", "volume": "v", "hasData": true,
             "memberID": "0000000000000001", "clusterID": null, "phase": "Learner", "reason": "CatchingUp", "why": "It catches up.",
             "since": "2026-01-01T00:00:00Z", "quorum": "Ok", "voters": 2, "leader": null,
-            "wantedSeats": 3, "terminating": false, "version": "3.6.16", "logVersion": "3.6",
+            "wantedSeats": 3, "terminating": false, "awaitsTurn": true, "version": "3.6.16", "logVersion": "3.6",
             "snapshotBytes": 0, "joinAttempts": 2, "cutOff": false, "learnerPlaces": 8, "beyondEtcd35": true, "downgrades": false, "settledVoters": ["0000000000000001"],
             "uptimeSeconds": 60, "defragmentation": "", "dataHashes": [{"revision": 9, "since": -1, "hash": 7}],
             "room": {"shortage": null, "logIsTooLong": false, "spareMemoryBytes": null},
             "disk": {"slow": false, "fastFsyncMicros": 900, "measuredAtIndex": 12, "transferredSecondsAgo": 5, "message": ""},
         });
         assert_eq!(serde_json::to_value(&report).unwrap(), expected);
-        assert_eq!(
-            serde_json::from_value::<StatusReport>(expected.clone()).unwrap(),
-            report
-        );
+        let parsed: StatusReport = serde_json::from_value(expected.clone()).unwrap();
+        assert_eq!(parsed, report);
         // An agent of an earlier release does not name its namespace.
         let mut earlier = expected;
         earlier.as_object_mut().unwrap().remove("namespace");

@@ -62,7 +62,8 @@ pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Dr
 fn without_answer(observed: &Observed, memory: &Memory, now: Time) -> Draft {
     let stays = |workload: &Workload| !matches!(workload.demand(observed.me.seat), Demand::Unwanted(_));
     // One slow response must not end the wait for a turn.
-    let is_brief = (observed.local.seen.as_ref()).is_some_and(|(at, _)| now.since(*at) < FRESHNESS);
+    let patience = if memory.turn.is_some() { TIME_TO_END } else { FRESHNESS };
+    let is_brief = (observed.local.seen.as_ref()).is_some_and(|(at, _)| now.since(*at) < patience);
     if memory.hook_since.is_some_and(|since| now.since(since) > RETRY_INTERVAL)
         && !(is_brief && observed.deletion.is_some())
         && (observed.workload.fresh(now).is_some_and(stays) || leave::is_deleted(observed, now))
