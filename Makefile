@@ -406,7 +406,7 @@ bench-month: ## measure the archiver and restores with a month of continuous bac
 bench-history: ## measure early compaction under overwrites, against an etcd with room to spare (ETCD= PERCENT= SCENARIO=; 25 GB of disk)
 	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),history-small$(comma)history-large)
 
-client_benchmarks := client-throughput,client-operations,client-drain,client-restart,client-leaders,client-stall
+client_benchmarks := client-throughput,client-operations,client-drain,client-restart,client-leaders,client-together,client-stall
 .PHONY: bench-clients
 bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
 	@MUSTER_PPROF=$(PPROF) MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(client_benchmarks))

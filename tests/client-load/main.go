@@ -85,6 +85,9 @@ type certificates struct {
 }
 
 func (c certificates) config() (*tls.Config, error) {
+	if c == (certificates{}) {
+		return nil, nil
+	}
 	pair, err := tls.X509KeyPair([]byte(c.Cert), []byte(c.Key))
 	if err != nil {
 		return nil, fmt.Errorf("tls.crt and tls.key: %w", err)

@@ -100,12 +100,16 @@ pub(crate) fn member_host(cluster: &Cluster<'_>, seat: u32) -> String {
 
 /// The client URLs of these seats.
 pub(crate) fn member_urls(cluster: &Cluster<'_>, seats: impl Iterator<Item = u32>) -> Vec<String> {
-    let url = |seat| format!("https://{}:2379", member_host(cluster, seat));
+    let url = |seat| format!("{}://{}:2379", scheme(cluster), member_host(cluster, seat));
     seats.map(url).collect()
 }
 
 /// The URL of the client Service.
 pub(crate) fn service_url(cluster: &Cluster<'_>) -> String {
     let host = service_host(cluster.name(), &cluster.cx.namespace);
-    format!("https://{host}.cluster.local:2379")
+    format!("{}://{host}.cluster.local:2379", scheme(cluster))
+}
+
+fn scheme(cluster: &Cluster<'_>) -> &'static str {
+    if cluster.has_tls() { "https" } else { "http" }
 }

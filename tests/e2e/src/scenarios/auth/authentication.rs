@@ -111,8 +111,8 @@ async fn authentication(cx: &Ctx) -> Result<()> {
     cluster.converged(3, secs(180)).await?;
     let report = writer.finish(&cluster).await?;
     ensure!(report.longest_gap < secs(5), "{report:?}");
-    cx.step("kubectl delete pod --all");
-    cx.kubectl.run_line("delete pod --all").await?;
+    cx.step("kubectl delete pod --all --grace-period=15, which is too short to take turns");
+    cx.kubectl.run_line("delete pod --all --grace-period=15").await?;
     cluster.converged(3, secs(180)).await?;
     auth_settled(&cluster, true).await?;
     by_hand(&nobody, &agents).await

@@ -8,6 +8,7 @@ use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::dns::classic_dns;
 use crate::wait::secs;
 use crate::writer::Writer;
 
@@ -34,15 +35,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .alone(),
 ];
-
-async fn classic_dns(cx: &Ctx) -> Result<()> {
-    let bed = cx.world.bed.clone();
-    cx.at_end("modern DNS again", async move {
-        bed.call(&["dns", "modern"]).await.map(|_| ())
-    });
-    cx.step("CoreDNS with its classic configuration");
-    cx.world.bed.call(&["dns", "classic"]).await.map(|_| ())
-}
 
 async fn classic(cx: &Ctx) -> Result<()> {
     classic_dns(cx).await?;

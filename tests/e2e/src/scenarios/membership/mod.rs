@@ -2,6 +2,7 @@
 
 mod api_server_outage;
 mod create;
+mod deleted_together;
 mod dns;
 mod failed_api_reads;
 mod fallback_agent;
@@ -26,6 +27,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     scale::SCENARIOS,
     scale_under_writes::SCENARIOS,
     pod_restarts::SCENARIOS,
+    deleted_together::SCENARIOS,
     forced_scale_down::SCENARIOS,
     no_operator::SCENARIOS,
     repeated_scaling::SCENARIOS,

@@ -22,7 +22,7 @@ pub(crate) async fn roll_out(cluster: &Cluster<'_>, round: u32) -> Result<()> {
 }
 
 /// Runs kubectl, and waits until the pods with these UIDs are replaced and the cluster is healthy.
-async fn replace(cluster: &Cluster<'_>, old: &BTreeMap<String, String>, kubectl: &str) -> Result<()> {
+pub(crate) async fn replace(cluster: &Cluster<'_>, old: &BTreeMap<String, String>, kubectl: &str) -> Result<()> {
     let size = cluster.uids().await?.len().try_into()?;
     cluster.cx.step(format!("kubectl {kubectl}"));
     cluster.cx.kubectl.run_line(kubectl).await?;

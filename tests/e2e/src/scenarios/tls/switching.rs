@@ -85,7 +85,9 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
     .await?;
     cx.stop_operator().await?;
     cx.step("kubectl delete pods --all, without an operator");
-    cx.kubectl.run_line("delete pods --all --wait=false").await?;
+    cx.kubectl
+        .run_line("delete pods --all --grace-period=15 --wait=false")
+        .await?;
     open.converged(3, secs(180)).await?;
     cx.start_operator().await?;
     reaches(&open, &settled, 3, &both, "https://", ":2385").await?;
@@ -103,7 +105,9 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
     reaches(&secure, &settled, 3, &both, "https://", ":2385").await?;
     set_tls(&open, &off).await?;
     cx.step("kubectl delete pods --all");
-    cx.kubectl.run_line("delete pods --all --wait=false").await?;
+    cx.kubectl
+        .run_line("delete pods --all --grace-period=15 --wait=false")
+        .await?;
     reaches(&open, &settled, 3, &off, "http://", ":2380").await?;
     open.check_data("first").await
 }

@@ -75,7 +75,7 @@ pub(super) struct Summary {
     pub(super) clients: u32,
     pub(super) writes: u32,
     slow: u32,
-    slowest: f64,
+    pub(super) slowest: f64,
     /// The number of failed writes, by error.
     pub(super) failed: BTreeMap<String, u32>,
     pub(super) stalls: Outages,
@@ -111,7 +111,11 @@ impl Load {
         timeout: u32,
         reliable: &[String],
     ) -> Result<Self> {
-        let certificates = certificates(cluster, "client").await?;
+        let certificates = if cluster.has_tls() {
+            certificates(cluster, "client").await?
+        } else {
+            json!({})
+        };
         let plan = json!({ "certificates": certificates, "groups": groups, "timeout": timeout, "reliable": reliable });
         let mut program = Program::start(cluster.cx, "steady", &plan).await?;
         program.answer::<String>().await?;

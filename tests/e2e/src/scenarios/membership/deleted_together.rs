@@ -1,0 +1,98 @@
+//! Pods that are deleted together stop in turn, and none waits in vain.
+
+use anyhow::{Result, ensure};
+use serde_json::json;
+
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::replace::replace;
+use crate::wait::{secs, until};
+
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        Main,
+        "turns",
+        "all pods of an ephemeral cluster are deleted: they stop in turn, so the data survives",
+        ephemeral
+    )
+    .also_plain(),
+    scenario!(
+        Hard,
+        "turns-member-down",
+        "a pod waits for a member that has just gone down until its time is up, but not for one that has long been down",
+        member_down
+    ),
+    scenario!(
+        Hard,
+        "turns-namespace",
+        "the namespace is deleted: no pod waits",
+        namespace
+    ),
+];
+
+/// Part of the message of a pod that waits.
+const WAITS: &str = "its member serves until";
+
+/// Follows an agent's log until its pod has ended.
+async fn last_log(cluster: &Cluster<'_>, seat: u32) -> Result<String> {
+    let line = format!("logs {} --container=agent --follow", cluster.seat(seat));
+    cluster.cx.kubectl.run_line(&line).await
+}
+
+async fn ephemeral(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["storage"] = json!({ "ephemeral": {} });
+    cx.kubectl.apply(&manifest).await?;
+    let before = cluster.converged(3, secs(180)).await?;
+    cluster.put_data("before").await?;
+    replace(&cluster, &cluster.uids().await?, "delete pods --all --wait=false").await?;
+    let after = cluster.converged(3, secs(60)).await?;
+    ensure!(after.cluster_id == before.cluster_id, "{before:?} became {after:?}");
+    cluster.check_data("before").await
+}
+
+async fn member_down(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    cluster.create(3).await?;
+    cluster.lead_from(0).await?;
+    cx.step("demo-2 gets an image that does not exist");
+    cx.kubectl
+        .run_line("set image pod/demo-2 etcd=localhost/absent:1")
+        .await?;
+    cx.kubectl
+        .run_line("wait pod/demo-2 --for=condition=Ready=false --timeout=60s")
+        .await?;
+    let long_down = tokio::time::sleep(secs(70));
+    tokio::time::sleep(secs(5)).await;
+    cx.kubectl
+        .run_line("delete pod demo-1 --grace-period=35 --wait=false")
+        .await?;
+    let reported = until("the status to name demo-2", secs(20), async || {
+        let seat = cluster.seat_status(1).await?.to_string();
+        ensure!(seat.contains(&format!("{WAITS} demo-2 is back")), "{seat}");
+        Ok(())
+    });
+    let (log, ()) = tokio::try_join!(last_log(&cluster, 1), reported)?;
+    ensure!(log.contains("cannot wait for the other members any longer"), "{log}");
+    long_down.await;
+    cx.kubectl
+        .run_line("wait pod/demo-1 --for=condition=Ready --timeout=60s")
+        .await?;
+    never_waits(&cluster, 1, "delete pod demo-1 --wait=false").await
+}
+
+async fn namespace(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    cluster.create(3).await?;
+    let line = format!("delete namespace {} --wait=false", cx.namespace);
+    never_waits(&cluster, cluster.leader().await?, &line).await
+}
+
+async fn never_waits(cluster: &Cluster<'_>, seat: u32, kubectl: &str) -> Result<()> {
+    cluster.cx.step(format!("kubectl {kubectl}"));
+    let (log, _) = tokio::try_join!(last_log(cluster, seat), cluster.cx.kubectl.run_line(kubectl))?;
+    ensure!(log.contains("the pod is terminating") && !log.contains(WAITS), "{log}");
+    Ok(())
+}
