@@ -49,14 +49,18 @@ async fn of_release(kubernetes: &ApiAccess, set: &StatefulSet) -> Result<Cluster
         let name = pod.name_any();
         let body = forward::get(kubernetes, &name, AGENT_PORT, CLUSTER_PATH, LONGEST, TIMEOUT).await;
         let part = body.and_then(|body| Ok(serde_json::from_slice(&body)?));
-        part.unwrap_or_else(|error| unanswered(name, &error))
+        let is_scheduled = pod.spec.as_ref().is_some_and(|spec| spec.node_name.is_some());
+        part.unwrap_or_else(|error| unanswered(name, is_scheduled, &error))
     });
     let ready = pods.values().filter(|pod| is_ready(pod)).count();
     Ok(assemble(set, ready.try_into()?, join_all(parts).await))
 }
 
-fn unanswered(name: String, error: &anyhow::Error) -> EtcdClusterStatus {
-    let why = format!("its agent is not running, or is older than release 0.3.0: {error:#}");
+fn unanswered(name: String, is_scheduled: bool, error: &anyhow::Error) -> EtcdClusterStatus {
+    let why = match is_scheduled {
+        true => format!("its agent is not running, or is older than release 0.3.0: {error:#}"),
+        false => "the pod is not scheduled: see its Events".to_owned(),
+    };
     EtcdClusterStatus {
         seats: vec![SeatStatus {
             name,

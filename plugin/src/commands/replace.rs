@@ -113,7 +113,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
     if !arguments.yes {
         let Plan { seat, claim, .. } = plan(kubernetes, arguments).await?;
         print(&format!(
-            "This deletes pod {seat} and PVC {claim}, with its data, in namespace {}.\n\
+            "This deletes pod {seat} and PVC {claim}, with any data on it, in namespace {}.\n\
              {seat} then rejoins as a new member and replicates the data from the others.\n",
             kubernetes.namespace
         ))?;

@@ -180,8 +180,11 @@ impl<'a> Queue<'a> {
     }
 
     fn after_return(&self, seats: &[Seat]) -> Verdict {
-        let pods = Vec::from_iter(seats.iter().map(|seat| self.pod(*seat))).join(" and ");
-        Verdict::After(format!("{pods} {} back", if seats.len() == 1 { "is" } else { "are" }))
+        // A leader that has yet to report its own wait goes last, so naming it beside others would read like a deadlock.
+        let named = seats.iter().filter(|seat| seats.len() == 1 || !self.leads(**seat));
+        let pods = Vec::from_iter(named.map(|seat| self.pod(*seat)));
+        let verb = if pods.len() == 1 { "is" } else { "are" };
+        Verdict::After(format!("{} {verb} back", pods.join(" and ")))
     }
 
     /// Names the first link between the two groups that is missing, if one is.
