@@ -34,6 +34,28 @@ func record(t *testing.T, path string, lines []string) {
 	}
 }
 
+// corrected maps a released default that was wrong to the present one. With 10m, the operator lost its Lease on a busy node.
+var corrected = strings.NewReplacer(
+	`resources = {"limits":{"memory":"256Mi"},"requests":{"cpu":"10m","memory":"32Mi"}}`,
+	`resources = {"limits":{"memory":"256Mi"},"requests":{"cpu":"200m","memory":"32Mi"}}`,
+)
+
+func TestReleasedValuesMayLimitTheOperatorBelowItsDefaultRequest(t *testing.T) {
+	for limit, request := range map[string]string{"100m": "100m", "0.1": "0.1", "500m": "200m", "1": "200m"} {
+		output, err := helm(t, "template", "muster", chart, "--kube-version", older, "--set", "resources.limits.cpu="+limit)
+		if err != nil {
+			t.Fatalf("%s: %s", limit, output)
+		}
+		var requests []any
+		for _, object := range parseObjects(t, output) {
+			if object["kind"] == "Deployment" {
+				requests = append(requests, get(get(object, "spec.template.spec.containers").([]any)[0], "resources.requests.cpu"))
+			}
+		}
+		equal(t, "the request with a limit of "+limit, requests, []any{request})
+	}
+}
+
 func TestReleasedValuesKeepTheirDefaults(t *testing.T) {
 	for _, folder := range []string{chart, etcdChart} {
 		var present []string
@@ -44,7 +66,7 @@ func TestReleasedValuesKeepTheirDefaults(t *testing.T) {
 		record(t, filepath.Join(releases, os.Getenv("RELEASE"), list), present)
 		for _, path := range released(t, list) {
 			for line := range strings.Lines(read(t, path)) {
-				if !slices.Contains(present, line) {
+				if !slices.Contains(present, corrected.Replace(line)) {
 					t.Errorf("%s has what is gone now: %s", path, line)
 				}
 			}

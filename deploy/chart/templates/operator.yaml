@@ -185,6 +185,12 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 3
           {{- with .Values.resources }}
+          {{- /* Helm merges the default request into values that set only a limit, and a request must not exceed its limit. */}}
+          {{- $limit := toString (get (get . "limits" | default dict) "cpu") }}
+          {{- $millis := mulf (trimSuffix "m" $limit | float64) (ternary 1 1000 (hasSuffix "m" $limit)) }}
+          {{- if and (eq (toString (get (get . "requests" | default dict) "cpu")) "200m") (gt $millis 0.0) (lt $millis 200.0) }}
+          {{- $_ := set .requests "cpu" $limit }}
+          {{- end }}
           resources:
             {{- toYaml . | nindent 12 }}
           {{- end }}
