@@ -1,11 +1,16 @@
 //! Pods that are deleted together stop in turn, and none waits in vain.
 
+use std::time::Duration;
+
 use anyhow::{Result, ensure};
+use kube::api::ListParams;
 use serde_json::json;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::helm::Helm;
+use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::joint_deletion::{ROWS, play};
 use crate::scenarios::shared::replace::replace;
 use crate::wait::{secs, until};
 
@@ -17,6 +22,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         ephemeral
     )
     .also_plain(),
+    scenario!(
+        Hard,
+        "turns-chart",
+        "without an operator, two pods or all are deleted, or a rollout is undone: two of three pods always run",
+        chart
+    )
+    .within(600)
+    .needs(&[Tool::Helm]),
     scenario!(
         Hard,
         "turns-member-down",
@@ -51,6 +64,42 @@ async fn ephemeral(cx: &Ctx) -> Result<()> {
     let after = cluster.converged(3, secs(60)).await?;
     ensure!(after.cluster_id == before.cluster_id, "{before:?} became {after:?}");
     cluster.check_data("before").await
+}
+
+async fn chart(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").without_tls();
+    let values = format!("fullnameOverride=demo,image.tag={},replicaCount=3", cx.version);
+    let helm = Helm::new(cx, "demo", "deploy/etcd-chart").await?;
+    helm.apply("install", &["--set", &values]).await?;
+    cluster.converged(3, secs(180)).await?;
+    let mut losses = Vec::new();
+    for row in ROWS {
+        let mut fewest = 3;
+        tokio::select! {
+            result = play(&cluster, row, 3, 0) => result?,
+            result = count_running(&cluster, &mut fewest) => result?,
+        }
+        losses.extend((fewest != 2).then_some((row, fewest)));
+    }
+    ensure!(losses.is_empty(), "the fewest pods that ran at once: {losses:?}");
+    Ok(())
+}
+
+/// Keeps lowering `fewest` to the number of pods that can serve. A pod's readiness lags, but no peer finds it without its address.
+async fn count_running(cluster: &Cluster<'_>, fewest: &mut usize) -> Result<()> {
+    let selection = ListParams::default().labels(&cluster.selector());
+    let selection = selection.fields("status.phase!=Succeeded,status.phase!=Failed,status.podIP!=");
+    loop {
+        *fewest = cluster
+            .cx
+            .pods()
+            .list_metadata(&selection)
+            .await?
+            .items
+            .len()
+            .min(*fewest);
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
 }
 
 async fn member_down(cx: &Ctx) -> Result<()> {

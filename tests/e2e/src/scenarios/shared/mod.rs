@@ -6,6 +6,7 @@ pub(crate) mod archive;
 pub(crate) mod backups;
 pub(crate) mod contents;
 pub(crate) mod dns;
+pub(crate) mod joint_deletion;
 pub(crate) mod manifests;
 pub(crate) mod overwrites;
 pub(crate) mod plugin;

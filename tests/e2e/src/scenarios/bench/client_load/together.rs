@@ -13,15 +13,9 @@ use crate::go_client::{manifest, member_urls, service_url};
 use crate::helm::Helm;
 use crate::scenarios::bench::backup_times::percent;
 use crate::scenarios::shared::dns::classic_dns;
-use crate::scenarios::shared::replace::{replace, replace_pod, roll_out};
-use crate::wait::{secs, until};
-
-#[derive(Debug, Clone, Copy)]
-enum Row {
-    TwoPods,
-    AllPods,
-    UndoneRollout,
-}
+use crate::scenarios::shared::joint_deletion::{ROWS, play};
+use crate::scenarios::shared::replace::{replace_pod, roll_out};
+use crate::wait::secs;
 
 /// The sums of some rounds.
 #[derive(Debug, Default)]
@@ -62,7 +56,7 @@ pub(super) async fn measure(cx: &Ctx) -> Result<()> {
                 .await?;
             let before = cluster.converged(size, secs(120)).await?;
             let mut load = start_load(&cluster, size).await?;
-            for row in [Row::TwoPods, Row::AllPods, Row::UndoneRollout] {
+            for row in ROWS {
                 let (mut totals, began) = (Totals::default(), Instant::now());
                 for round in 0..rounds {
                     play(&cluster, row, size, round).await?;
@@ -83,31 +77,6 @@ pub(super) async fn measure(cx: &Ctx) -> Result<()> {
     }
     ensure!(failed == 0, "{failed} writes failed with assisted leader changes");
     Ok(())
-}
-
-async fn play(cluster: &Cluster<'_>, row: Row, size: u32, round: u32) -> Result<()> {
-    let mut old = cluster.uids().await?;
-    let line = match row {
-        Row::TwoPods => {
-            let pods = [round, round + 1].map(|seat| cluster.seat(seat % size));
-            old.retain(|name, _| pods.contains(name));
-            format!("delete pods {} --wait=false", pods.join(" "))
-        }
-        Row::AllPods => format!("delete pods --selector={} --wait=false", cluster.selector()),
-        Row::UndoneRollout => {
-            cluster.cx.kubectl.run_line("rollout restart statefulset demo").await?;
-            let middle = cluster.seat(size / 2);
-            until("the rollout to be halfway", secs(120), async || {
-                let pod = cluster.cx.pods().get_metadata(&middle).await?;
-                ensure!(pod.metadata.deletion_timestamp.is_some(), "{middle} is not terminating");
-                Ok(())
-            })
-            .await?;
-            old = cluster.uids().await?.split_off(&middle);
-            "rollout undo statefulset demo".to_owned()
-        }
-    };
-    replace(cluster, &old, &line).await
 }
 
 /// Starts 100 writes a second, half through the Service and half to the list of members.
