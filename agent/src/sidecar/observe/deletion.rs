@@ -84,7 +84,7 @@ impl Observer {
 /// The wanted seats, if the core may have a turn to decide.
 fn seeks_turn(member: &LocalMember, ctx: &Context) -> Option<Wanted> {
     let observed = &member.observed;
-    let is_decided = matches!(member.memory.turn, Some(Turn::Taken(_) | Turn::Skipped(_)));
+    let is_decided = member.memory.turn.and_then(Turn::decided_at).is_some();
     let wanted = match observed.hint {
         Some(Workload::Wants(wanted)) => wanted,
         // An agent that has just restarted does not know the size yet.

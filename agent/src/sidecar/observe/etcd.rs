@@ -158,12 +158,11 @@ impl Observer {
     ) -> Option<Result<(Instant, MemberList), Unread>> {
         let expected = list?;
         // A joining seat polls often, so it asks only the voters for as long as they respond. The other pods are busy starting.
-        let votes = |list: &MemberList, seat: Seat| list.of(seat).any(|(_, member)| !member.learner);
         let known = member.observed.list.fresh(self.ctx.now());
-        let joined = known.filter(|list| Some(list.cluster) == expected && !votes(list, self.ctx.seat));
+        let joined = known.filter(|list| Some(list.cluster) == expected && !list.votes(self.ctx.seat));
         let asked = addresses
             .iter()
-            .filter(|(seat, _)| joined.is_none_or(|list| votes(list, **seat)));
+            .filter(|(seat, _)| joined.is_none_or(|list| list.votes(**seat)));
         let mut urls: Vec<String> = asked.map(|(_, address)| self.ctx.client_url(address)).collect();
         if member.observed.launcher == Launcher::Running && joined.is_none() {
             urls.push(self.ctx.local_url());

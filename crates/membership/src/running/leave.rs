@@ -127,10 +127,7 @@ fn stay_member(observed: &Observed, status: &EtcdStatus, workload: Workload, mem
     if let Some(draft) = turn::hold(observed, status, workload, memory, now) {
         return draft;
     }
-    let since = match memory.turn {
-        Some(Turn::Taken(at) | Turn::Skipped(at)) => Some(at),
-        _ => memory.hook_since,
-    };
+    let since = memory.turn.and_then(Turn::decided_at).or(memory.hook_since);
     let lasted = since.map_or(Duration::ZERO, |since| now.since(since));
     let others_serve = match others_serve(observed, status, workload, now) {
         Ok(others_serve) => others_serve || matches!(memory.turn, Some(Turn::Taken(_))),

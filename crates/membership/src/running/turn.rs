@@ -45,7 +45,7 @@ pub(super) fn hold(
     memory: &mut Memory,
     now: Time,
 ) -> Option<Draft> {
-    if matches!(memory.turn, Some(Turn::Taken(_) | Turn::Skipped(_))) {
+    if memory.turn.and_then(Turn::decided_at).is_some() {
         return None;
     }
     let verdict = match Queue::of(observed, status, workload, memory, now) {
@@ -107,7 +107,8 @@ impl<'a> Queue<'a> {
         let (me, voters) = (self.observed.me.seat, self.list.voters().count());
         let (seats, external) = self.remaining();
         let awaited = |seat: &Seat| *seat != me && !seats.contains(seat) && self.may_return(*seat);
-        let (absent, joining): (Vec<_>, Vec<_>) = self.wanted.seats().filter(awaited).partition(|it| self.votes(*it));
+        let (absent, joining): (Vec<_>, Vec<_>) =
+            self.wanted.seats().filter(awaited).partition(|it| self.list.votes(*it));
         let coming = absent.len() + joining.len();
         if seats.len() + external < quorum(voters) {
             return match seats.len() + external + coming < quorum(voters + joining.len()) {
@@ -144,10 +145,6 @@ impl<'a> Queue<'a> {
             .filter(|(id, _)| live.following_one_leader.contains(id));
         let (seats, external): (Vec<_>, Vec<_>) = remaining.map(|(_, voter)| voter.seat).partition(Option::is_some);
         (seats.into_iter().flatten().collect(), external.len())
-    }
-
-    fn votes(&self, seat: Seat) -> bool {
-        self.list.of(seat).any(|(_, member)| !member.learner)
     }
 
     fn leads(&self, seat: Seat) -> bool {

@@ -102,6 +102,16 @@ pub enum Turn {
     Skipped(Time),
 }
 
+impl Turn {
+    /// When the wait ended, if it has.
+    pub fn decided_at(self) -> Option<Time> {
+        match self {
+            Self::Taken(at) | Self::Skipped(at) => Some(at),
+            Self::Awaited | Self::Claimed(_) => None,
+        }
+    }
+}
+
 /// The state between two decisions. The agent passes it back unchanged, except for `pruned`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Memory {

@@ -58,4 +58,9 @@ impl MemberList {
     pub fn of(&self, seat: Seat) -> impl Iterator<Item = (&MemberId, &Member)> {
         self.members.iter().filter(move |(_, member)| member.seat == Some(seat))
     }
+
+    /// Whether the seat has a voter.
+    pub fn votes(&self, seat: Seat) -> bool {
+        self.of(seat).any(|(_, member)| !member.learner)
+    }
 }
