@@ -2,10 +2,10 @@
 #
 # CONTEXT=name           demo, e2e, clean-up: work as a guest in the cluster of this kubectl context; deploy, undeploy: use it
 # STORAGE_CLASS=name     demo, e2e with CONTEXT: the class of the volumes, if not the default one
-# STAGES=name[,name]     test: only these stages; hack/test.sh lists them
+# STAGES=name[,name]     test, test-all: only these stages; hack/test.sh lists them
 # SCENARIO=name[,name]   e2e: only these scenarios
 # AREA=name[,name]       e2e: only the scenarios of these areas; `make e2e-list` shows both
-# SUITE=main|hard|all|ci e2e: the tiers to run; ci is what `make test` runs (default: main, or all with AREA or CONTEXT)
+# SUITE=main|hard|all|ci e2e: the tiers to run; ci is what `make test-all` runs (default: main, or all with AREA or CONTEXT)
 # ETCD=version           e2e: default (what users get), newest-3.5, newest-3.6, newest-3.7, pinned (an early 3.5), or a version
 #                        faults: also mixed, mixed-3.7, all
 #                        users, space, replay, archive: one of these names (default: each minor version)
@@ -38,7 +38,7 @@
 # SIGNING_KEY=file       release: a cosign key, or keyless (default: a key that the first release creates)
 # CHECKS="bans licenses sources"  deny: only the checks that need no network (default: all, with the advisories)
 # BED=keep|down          e2e, bench, churn: keep or remove the test cluster afterwards
-#                        (default: keep it only if it was running before; `make test` removes it)
+#                        (default: keep it only if it was running before; `make test-all` removes it)
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -88,7 +88,11 @@ demo: ## start a local Kubernetes, and scale a cluster from 3 to 5 members and b
 	@hack/$(if $(guest),guest/)demo.sh
 
 .PHONY: test
-test: ## run what CI runs, and print each stage's time (STAGES=; Linux; some stages need root; removes the test cluster)
+test: ## run the unit tests and a short search of the model, and scale real etcd through 1→3→5→3→1 (STAGES=; Linux)
+	@hack/test.sh $(or $(subst $(comma), ,$(STAGES)),quick)
+
+.PHONY: test-all
+test-all: ## run all that CI runs for a commit (STAGES=; Linux; some stages need root; removes the test cluster)
 	@hack/test.sh $(subst $(comma), ,$(STAGES))
 
 ##@ Install and release
@@ -138,7 +142,7 @@ golden: ## regenerate the golden files of the core, slow disks, certificates, st
 .PHONY: verify
 verify: lint verify-clippy verify-tidy verify-docs verify-generated ## check format, clippy, style, links, generated files, scripts, workflows and the book
 
-# The checks that compile nothing. `make test` gets verify-tidy and verify-generated from the unit tests, which include both.
+# The checks that compile nothing. `make test-all` gets verify-tidy and verify-generated from the Rust tests, which include both.
 .PHONY: lint
 lint: verify-format verify-shell verify-workflows book
 
@@ -197,7 +201,14 @@ unit: rust-tests go-tests monitoring-tests ## run all unit tests, the golden sce
 .PHONY: rust-tests
 rust-tests:
 	$(call say,unit: the workspace)
-	cargo test --locked --workspace
+	cargo test --locked
+	hack/rust-tests.sh model
+	hack/rust-tests.sh repository
+	hack/rust-tests.sh long
+
+.PHONY: long-tests
+long-tests: ## run the searches and simulations that are too slow for `cargo test`, and the tests that need age
+	@hack/rust-tests.sh long
 
 .PHONY: go-tests
 go-tests:

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that a job needs, if it runs as root, and names everything else that is missing.
 #
-#   hack/prerequisites.sh [images|release|demo|checks|unit|tests]     default: checks
+#   hack/prerequisites.sh [images|release|demo|checks|quick|unit|tests]     default: checks
 #
 # images   compiling Muster, and building its images
 # release  that, and the linker for the other architecture
 # demo     images, and a minimal test cluster
 # checks   images, and the linters
-# unit     checks, and a Lua client: all that the tests without root need
+# quick    the compilers, and the network tools of `make test`
+# unit     that, the linters, and a Lua client: all that the tests without root need
 # tests    that, the complete test cluster, and the disks of the fault tests
 set -euo pipefail
 # shellcheck source=hack/lib.sh
@@ -19,11 +20,13 @@ JOB=${1:-checks}
 GO=1.26
 # command:package
 PACKAGES=(make:make gcc:gcc cc:libc6-dev readelf:binutils curl:curl protoc:protobuf-compiler jq:jq git:git)
-[[ $JOB == unit ]] || find_builder >/dev/null || PACKAGES+=(buildah:buildah)
+[[ $JOB == quick || $JOB == unit ]] || find_builder >/dev/null || PACKAGES+=(buildah:buildah)
+NETWORK=(ip:iproute2 iptables:iptables unshare:util-linux)
 case $JOB in
 images | demo) ;;
 checks) PACKAGES+=(shellcheck:shellcheck) ;;
-unit | tests) PACKAGES+=(shellcheck:shellcheck luajit:luajit) ;;
+quick) PACKAGES+=("${NETWORK[@]}") ;;
+unit | tests) PACKAGES+=("${NETWORK[@]}" shellcheck:shellcheck luajit:luajit) ;;
 release)
 	if [[ $(uname -m) == aarch64 ]]; then
 		PACKAGES+=("x86_64-linux-gnu-gcc:gcc-x86-64-linux-gnu libc6-dev-amd64-cross")
@@ -31,11 +34,11 @@ release)
 		PACKAGES+=("aarch64-linux-gnu-gcc:gcc-aarch64-linux-gnu libc6-dev-arm64-cross")
 	fi
 	;;
-*) die "usage: prerequisites.sh [images|release|demo|checks|unit|tests]" ;;
+*) die "usage: prerequisites.sh [images|release|demo|checks|quick|unit|tests]" ;;
 esac
 [[ $JOB != tests ]] || PACKAGES+=(mkfs.ext4:e2fsprogs xfs_io:xfsprogs fsfreeze:util-linux)
 
-have() { command -v "$1" >/dev/null; }
+have() { PATH=$PATH:/usr/sbin:/sbin command -v "$1" >/dev/null; }
 
 missing_packages() {
 	local entry

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# `make test`: every check of a commit, and a table of the stages' times.
+# `make test` and `make test-all`: runs stages, and prints a table of their times.
 #
-#   hack/test.sh [STAGE...]     default: all; --list prints their names
+#   hack/test.sh [STAGE|GROUP...]     default: all; --list prints the stages' names
 #
-# The stages on real clusters mostly wait. So they start as soon as their programs are built, and the stages that only compute use the
-# time in between. Without root, the stages that need it are left out and named; if CI is set, that is an error.
+# The groups are quick (`make test`), rest (the others), all, and unit (the Rust tests that need no etcd). The quick stages go first, and
+# a failure among them ends the run. The stages on real clusters mostly wait, so the linters use the time in between. Without root, the
+# stages that need it are left out and named; if CI is set, that is an error.
 set -uo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -13,17 +14,20 @@ source hack/stages.sh
 
 ON_CLUSTER=(scenarios churn healing)
 NEED_ROOT=(faults "${ON_CLUSTER[@]}")
-RUST_TESTS=(unit users replay archive)
-ALL=(lint clippy rustdoc go-tests "${RUST_TESTS[@]}" "${NEED_ROOT[@]}")
+QUICK=(product model scaling)
+REST=(lint repository clippy rustdoc go-tests long-tests users replay archive "${NEED_ROOT[@]}")
+ALL=("${QUICK[@]}" "${REST[@]}")
+declare -A GROUP=([quick]=${QUICK[*]} [rest]=${REST[*]} [all]=${ALL[*]} [unit]="product model repository long-tests")
 
-# One build serves the tests and the images, and one set of Go flags serves all tools and tests.
-export PROFILE=dev RUSTC_WRAPPER=$ROOT/images/link-static.sh CGO_ENABLED=0 GOFLAGS="${GO_FLAGS[*]}" GOGC=400 GOMEMLIMIT=2GiB
+# One set of Go flags serves all tools and tests.
+export PROFILE=dev CGO_ENABLED=0 GOFLAGS="${GO_FLAGS[*]}" GOGC=400 GOMEMLIMIT=2GiB
 
 choose_stages() {
-	local name
+	local name names=''
 	chosen=' '
-	for name in "$@"; do
-		[[ " ${ALL[*]} " == *" $name "* ]] || die "there is no stage '$name'. STAGES takes, with commas: ${ALL[*]}"
+	for name in "$@"; do names+=" ${GROUP[$name]:-$name}"; done
+	for name in $names; do
+		[[ " ${ALL[*]} " == *" $name "* ]] || die "there is no stage '$name'. STAGES takes, with commas: ${ALL[*]} ${!GROUP[*]}"
 		if ((EUID == 0)) || [[ " ${NEED_ROOT[*]} " != *" $name "* ]]; then
 			chosen+="$name "
 		elif [[ -n ${CI:-} ]]; then
@@ -44,6 +48,38 @@ wants() {
 # check STAGE COMMAND...
 check() { ! wants "$1" || run "$@"; }
 
+can_make_namespaces() {
+	local user=()
+	((EUID == 0)) || user=(--map-root-user)
+	XTABLES_LOCKFILE=/dev/null PATH=$PATH:/usr/sbin:/sbin \
+		unshare "${user[@]}" --net --mount iptables --table nat --append OUTPUT --jump REDIRECT && return
+	echo "error: the stage scaling needs a network namespace with iptables, which this system denies to this user. Run it as root," \
+		"or leave it out: make test STAGES=product,model"
+	return 1
+}
+
+# etcd is built while Cargo leaves a core idle, but not beside the tests, which have timeouts.
+quick_stages() {
+	! wants scaling || beside run etcd "$TESTBED" etcd-dir default
+	beside run compile compile_quick_stages
+	wait
+	all_passed || return
+	check product cargo test --locked --no-fail-fast
+	check model hack/rust-tests.sh model
+	check scaling target/debug/muster-faults scaling
+	all_passed
+}
+
+compile_quick_stages() {
+	! wants product || cargo test --locked --no-run || return
+	! wants scaling || cargo build --locked --workspace --bin muster-agent --bin muster-launcher --bin muster-faults
+}
+
+stages_before_the_cluster() {
+	check repository hack/rust-tests.sh repository
+	! wants "${NEED_ROOT[@]}" || run programs cargo build --locked --workspace --bins
+}
+
 # A cluster from an earlier run would keep its Kubernetes version and its objects.
 start_cluster() {
 	"$TESTBED" down || return
@@ -58,14 +94,9 @@ stages_that_wait() {
 }
 
 stages_that_compile() {
-	! wants "${RUST_TESTS[@]}" || run test-programs when_idle cargo test --locked --workspace --no-run
+	! wants long-tests users replay archive || run test-programs when_idle cargo test --locked --workspace --no-run
 	check clippy when_idle make verify-clippy
 	check rustdoc when_idle make verify-docs
-}
-
-stages_without_rust() {
-	check lint when_idle make lint
-	check go-tests when_idle make go-tests monitoring-tests
 }
 
 stages_on_real_etcd() {
@@ -91,15 +122,21 @@ finish() {
 [[ $(uname -s) == Linux ]] || die "'make test' needs Linux. With a cluster such as kind, try 'make e2e CONTEXT=NAME'"
 rm -rf "$RESULTS"
 mkdir -p "$RESULTS" && touch "$RESULTS/stages.tsv" || exit
-(($#)) || set -- "${ALL[@]}"
+(($#)) || set -- all
 choose_stages "$@"
 trap finish EXIT
 trap 'exit 130' INT TERM
 
-if wants "${NEED_ROOT[@]}"; then job=tests; else job=unit; fi
+if wants "${NEED_ROOT[@]}"; then job=tests; elif wants "${REST[@]}"; then job=unit; else job=quick; fi
 run prerequisites hack/prerequisites.sh "$job" || exit
+! wants scaling || run namespaces can_make_namespaces || exit
+# One build serves the tests and the images.
+! wants "${ON_CLUSTER[@]}" || export RUSTC_WRAPPER=$ROOT/images/link-static.sh
 
-! wants "${NEED_ROOT[@]}" || beside run programs cargo build --locked --workspace --bins
+! wants "${QUICK[@]}" || quick_stages || exit
+
+beside check lint make lint
+beside stages_before_the_cluster
 ! wants "${ON_CLUSTER[@]}" || beside run tools "$TESTBED" build
 wait
 all_passed || exit
@@ -107,11 +144,11 @@ all_passed || exit
 
 beside stages_that_wait
 beside stages_that_compile
-beside stages_without_rust
+beside check go-tests when_idle make go-tests monitoring-tests
 wait
 
 # These have timeouts, so they cannot run on what the clusters leave over. A healing only waits, for minutes.
 beside check healing target/debug/muster-e2e run node-healed
-beside check unit make rust-tests
+beside check long-tests hack/rust-tests.sh long
 beside stages_on_real_etcd
 wait

@@ -1,4 +1,4 @@
-# `make test` for every change, with its stages in parallel jobs, and the demo and the portable scenarios on kind.
+# `make test-all` for every change, with its stages in parallel jobs, and the demo and the portable scenarios on kind.
 #
 # It assumes
 # - a virtual machine: the test bed makes network namespaces, mounts and cgroups, which a container may not do;
@@ -34,11 +34,11 @@ jobs:
           - name: checks
             stages: lint,clippy,rustdoc,go-tests
           - name: unit
-            stages: unit
+            stages: product,model,repository,long-tests
           - name: real-etcd
             stages: users,replay,archive
           - name: faults
-            stages: faults
+            stages: scaling,faults
           - name: cluster
             stages: scenarios,churn,healing
     name: ${{ matrix.name }}

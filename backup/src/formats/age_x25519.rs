@@ -141,6 +141,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "make long-tests: needs age, which Go builds"]
     fn each_recipient_opens_what_age_has_encrypted_and_nobody_else() {
         let [(one, first), (two, second), (stranger, _)] = [key(), key(), key()];
         for length in [1, CHUNK - 17, CHUNK - 16, CHUNK - 15, 3 * (CHUNK - 16)] {
@@ -153,6 +154,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "make long-tests: needs age, which Go builds"]
     fn a_changed_or_truncated_file_gives_nothing() {
         let [(identity, own), (_, other)] = [key(), key()];
         let file = encrypt(b"secret", [&own, &other]);

@@ -26,6 +26,7 @@ pub(crate) fn key() -> (String, String) {
 }
 
 #[tokio::test]
+#[ignore = "make long-tests: needs age, which Go builds"]
 async fn only_the_right_key_opens_an_encrypted_snapshot() {
     let world = World::with_path(command_path());
     let data = snapshot(100);
@@ -51,6 +52,7 @@ async fn only_the_right_key_opens_an_encrypted_snapshot() {
 }
 
 #[tokio::test]
+#[ignore = "make long-tests: needs age, which Go builds"]
 async fn a_key_that_is_none_and_a_stream_that_breaks_off_leave_nothing() {
     let world = World::with_path(command_path());
     let data = snapshot(100);

@@ -22,7 +22,7 @@ pub(crate) struct Scenario {
     pub(crate) also_plain: bool,
     /// True if it needs only the Kubernetes API and the client port, within its namespace, and so can run in any cluster.
     pub(crate) portable: bool,
-    /// The variants in which `make test` runs it.
+    /// The variants in which `make test-all` runs it.
     pub(crate) per_commit: &'static [Variant],
     /// The programs that `make e2e` builds for it.
     pub(crate) needs: &'static [Tool],

@@ -48,7 +48,7 @@ enum Suite {
     Hard,
     /// The main and the hard tier.
     All,
-    /// What `make test` runs: each kind of change and of loss once, with the etcd versions in turn.
+    /// What `make test-all` runs: each kind of change and of loss once, with the etcd versions in turn.
     Ci,
 }
 

@@ -12,7 +12,7 @@ use crate::cases::table::table;
 use crate::defragmentation::{self, shrink};
 use crate::leader_change;
 use crate::run::{Plan, run};
-use crate::slow_disk;
+use crate::{scaling, slow_disk};
 
 /// Faults between every two steps: real agents and real etcd, no Kubernetes.
 #[derive(Debug, Parser)]
@@ -25,6 +25,8 @@ struct Options {
 enum Command {
     /// Plays cases, and prints the coverage table.
     Run(Plan),
+    /// Scales a cluster through 1→3→5→3→1 under writes.
+    Scaling,
     /// Leaves three members with databases that are mostly free, and waits until the agents have defragmented them.
     Defragmentation(defragmentation::Plan),
     /// Slows disks down, and measures when leadership moves and how long writes take.
@@ -42,6 +44,7 @@ pub(crate) fn main() -> Result<ExitCode> {
     let Options { command } = Options::parse();
     match command {
         Command::Run(plan) => return run(plan),
+        Command::Scaling => return scaling::run(),
         Command::Defragmentation(plan) => return shrink(&plan),
         Command::SlowDisk(plan) => return slow_disk::bench(&plan),
         Command::LeaderChange(plan) => return leader_change::bench(&plan),

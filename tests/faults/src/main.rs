@@ -3,6 +3,7 @@
 //! ```text
 //!   cli ── run ── cases/*       step x fault, and how one cell is played
 //!                   │
+//!  scaling          │               or 1→3→5→3→1 without faults
 //!  defragmentation  │               or databases that are mostly free
 //!  slow_disk        │               or the benchmark of slow disks
 //!                   ├── cluster/*    pods with their volumes, a client, a judge
@@ -21,6 +22,7 @@ mod defragmentation;
 mod fake_kubernetes;
 mod leader_change;
 mod run;
+mod scaling;
 mod slow_disk;
 mod stage;
 

@@ -53,14 +53,18 @@ impl Part {
 
 /// Runs this very command again, inside; its exit code is ours.
 pub(crate) fn go_inside() -> Result<ExitCode> {
-    ensure!(rustix::process::geteuid().is_root(), "network namespaces need root");
+    let user_namespace = (!rustix::process::geteuid().is_root()).then_some("--map-root-user");
+    // Only root usually has ip and iptables in its PATH.
+    let path = std::env::var("PATH").unwrap_or_default() + ":/usr/sbin:/sbin";
     // Should this process die, so does the first one inside, and with it all of them.
     let mut inside = Command::new("setpriv")
         .args(["--pdeathsig", "KILL", "--", "unshare", "--net", "--mount"])
+        .args(user_namespace)
         .args(["--propagation", "private", "--", "sh", "-c", ENTER, ROOT, THAW])
         .arg(std::env::current_exe()?)
         .args(std::env::args_os().skip(1))
         .env(INSIDE, "1")
+        .env("PATH", path)
         .stdin(Stdio::piped())
         .spawn()
         .context("setpriv and unshare (Debian: util-linux)")?;
@@ -101,7 +105,13 @@ pub(crate) fn furnish() -> Result<()> {
         Part::of_this_process() == Part::Run,
         "this runs inside its own namespaces only"
     );
+    let resolver = fs::canonicalize("/etc/resolv.conf").context("/etc/resolv.conf")?;
     mount_memory(Path::new("/run"))?;
+    // Containers mount their own file over this one, which systemd-resolved keeps in /run.
+    if let Some(folder) = resolver.parent().filter(|folder| folder.starts_with("/run")) {
+        fs::create_dir_all(folder)?;
+        fs::write(&resolver, "")?;
+    }
     fs::create_dir_all(ROOT)?;
     command("ip", &["link", "set", "lo", "up"])
 }

@@ -24,6 +24,10 @@ const TOOLS: [(&str, &str); 3] = [
 
 /// Names what this machine lacks for disks.
 pub(crate) fn check_tools() -> Result<()> {
+    ensure!(
+        rustix::process::geteuid().is_root(),
+        "disk faults need root, because a user namespace cannot mount a loop device"
+    );
     for (tool, package) in TOOLS {
         command(tool, &["-V"]).with_context(|| format!("disk faults need {tool} (Debian: {package})"))?;
     }
