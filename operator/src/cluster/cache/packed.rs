@@ -30,14 +30,14 @@ impl<K: Serialize + DeserializeOwned> Packed<K> {
         }
         Some(Self {
             // Copy to an exact allocation: shrinking thousands of buffers in place would fragment the heap.
-            text: lz4_flex::compress_prepend_size(&text).as_slice().into(),
+            text: lz4_flex::block::compress_prepend_size(&text).as_slice().into(),
             kind: PhantomData,
         })
     }
 
     /// Returns `None` if the object was too long to store.
     pub(super) fn unpack(&self) -> Option<K> {
-        serde_json::from_slice(&lz4_flex::decompress_size_prepended(&self.text).ok()?).ok()
+        serde_json::from_slice(&lz4_flex::block::decompress_size_prepended(&self.text).ok()?).ok()
     }
 }
 
