@@ -145,6 +145,24 @@ pub fn last_index(data: &Path) -> Result<u64> {
     Ok(last)
 }
 
+/// The term and index of the last entry in the newest segment, or 0 and the segment's first index if it has none. Unlike
+/// [`last_index`], this also changes when a new leader overwrites uncommitted entries.
+pub fn last_entry(data: &Path) -> Result<(u64, u64)> {
+    let Some(path) = segments(data)?.pop() else {
+        return Ok((0, 0));
+    };
+    let mut last = (0, first_index(&path).unwrap_or(0));
+    let note = |kind, [_, _, term, index]: [u64; 4]| {
+        if kind == TYPE_ENTRY {
+            last = (term, index);
+        }
+        false
+    };
+    let file = File::open(&path).map_err(VolumeError::io("read", &path))?;
+    find_record(BufReader::new(file), note).map_err(VolumeError::io("read", &path))?;
+    Ok(last)
+}
+
 /// The raft index at which a segment begins.
 fn first_index(segment: &Path) -> Option<u64> {
     let (_, index) = segment.file_stem()?.to_str()?.split_once('-')?;

@@ -24,6 +24,8 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     } else {
         (memory.hook_since, memory.turn) = (None, None);
     }
+    // Only a leader adds entries, so the quorum returned just as etcd was stopped for a recovery.
+    memory.ended_for_successor &= !observed.disk.late_entries;
     // An unreadable volume only prevents etcd from starting. A running etcd continues, and a pod without etcd may
     // terminate.
     let forbids = observed.launcher != Launcher::Running && !observed.hook_waits;

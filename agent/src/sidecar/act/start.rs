@@ -161,8 +161,10 @@ fn install_prepared(member: &LocalMember) -> anyhow::Result<bool> {
 /// volume, so that a member still accepts them if it restarts while the API server is unavailable.
 fn has_external_members(member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<bool> {
     let noted = opened(&mut member.volume)?.identity().beside_others;
-    // Once a successor cluster has begun, the external members belong to its predecessor.
-    let beside = |record: &Birth| !record.joins.is_empty() && !record.begun;
+    // Once a successor cluster has begun, the external members belong to its predecessor, whose data may still resume.
+    let wal = member.observed.disk.wal;
+    let is_old = |record: &Birth| wal.is_some_and(|wal| record.predecessors.contains(&wal.cluster));
+    let beside = |record: &Birth| !record.joins.is_empty() && (!record.begun || is_old(record));
     let known = member.observed.known_record().map(beside);
     let there = known.unwrap_or(noted);
     if there != noted

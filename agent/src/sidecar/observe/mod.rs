@@ -78,6 +78,8 @@ pub(crate) struct Observer {
     seats: BTreeMap<IpAddr, Seat>,
     /// The number of etcd exits that were processed.
     exits_seen: u64,
+    /// The term and index of the WAL's last entry, when the running etcd was first seen with a claim for a recovery.
+    entry_at_claim: Option<(u64, u64)>,
     /// The request limits of the cluster that is being migrated.
     old_limits: OldLimits,
     /// The agents' access to that cluster.
@@ -97,6 +99,7 @@ impl Observer {
             pods_read_at: None,
             seats: BTreeMap::new(),
             exits_seen: 0,
+            entry_at_claim: None,
             old_limits: OldLimits::default(),
             old_users: OldUsers::default(),
             rollback: RollbackObserver::default(),
@@ -110,6 +113,7 @@ impl Observer {
         member.hooks.retain(|hook| !hook.is_gone());
         member.observed.hook_waits = !member.hooks.is_empty();
         self.observe_launcher(member);
+        self.observe_late_entries(member);
         // Two changes between polls can cancel out, so comparing values is not enough.
         let changed = self.hint.has_changed().unwrap_or(false);
         let hint = *self.hint.borrow_and_update();

@@ -8,7 +8,7 @@ use muster_membership::{
 use super::Observer;
 use crate::sidecar::member::LocalMember;
 use crate::volume::database;
-use crate::volume::{Volume, VolumeError};
+use crate::volume::{Volume, VolumeError, wal};
 
 impl Observer {
     /// Opens the volume if necessary, and records its contents.
@@ -35,6 +35,21 @@ impl Observer {
         }
         member.observed.me.volume.clone_from(&volume.identity().volume);
         member.observed.disk = disk(volume, &member.observed.me.peer_url);
+    }
+
+    /// Records whether etcd added entries to its WAL between a recovery's claim and its exit. This must run before etcd is
+    /// polled, so that either the poll or the WAL shows a new leader.
+    pub(super) fn observe_late_entries(&mut self, member: &mut LocalMember) {
+        // An unreadable WAL must not prevent the recovery, which needs only the database.
+        let read = || wal::last_entry(&self.ctx.config.data_dir()).unwrap_or_default();
+        match member.observed.launcher {
+            Launcher::Running if member.observed.claims_successor() => _ = self.entry_at_claim.get_or_insert_with(read),
+            Launcher::Running => self.entry_at_claim = None,
+            Launcher::AwaitingPlan { .. } => {
+                member.observed.disk.late_entries = self.entry_at_claim.take().is_some_and(|entry| entry != read());
+            }
+            Launcher::Absent | Launcher::Blocked | Launcher::LockFails { .. } => {}
+        }
     }
 
     /// Whether the birth record requests the adoption of volumes from another cluster or tool.
@@ -145,6 +160,7 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
         foreign_revision: foreign_revision(volume),
         of_another: false,
         claimed: identity.claim.as_ref().map(|claim| ClusterId(claim.cluster_id.0)),
+        late_entries: false,
         snapshot: None,
         unreadable: unreadable.or(archiving),
         rollback: rollback_notes(volume),

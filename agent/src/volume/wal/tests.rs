@@ -208,3 +208,23 @@ fn the_last_index_covers_the_entries_of_all_segments() {
     }
     assert!(last_index(data(&[("0-0.wal", V35), ("1-45.wal", V35_SECOND)]).path()).unwrap() >= 0x45);
 }
+
+#[test]
+fn the_last_entry_changes_when_entries_are_overwritten_but_not_with_a_vote() {
+    // Entries are {2: term, 3: index}, and a HardState is {2: vote, 3: commit}.
+    let frame = |&(kind, second, third): &(u64, u8, u8)| {
+        let kind = u8::try_from(kind).unwrap();
+        [8u64.to_le_bytes(), [0x08, kind, 0x1a, 4, 0x10, second, 0x18, third]].concat()
+    };
+    let records = [
+        (TYPE_ENTRY, 2, 7),
+        (TYPE_ENTRY, 2, 8),
+        (TYPE_STATE, 1, 6),
+        (TYPE_ENTRY, 3, 7),
+    ];
+    let last = |count: usize| {
+        let log: Vec<u8> = records[..count].iter().flat_map(frame).collect();
+        last_entry(data(&[("1-7.wal", &log)]).path()).unwrap()
+    };
+    assert_eq!([0, 2, 3, 4].map(last), [(0, 7), (2, 8), (2, 8), (3, 7)]);
+}

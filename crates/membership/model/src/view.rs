@@ -157,6 +157,7 @@ impl View {
                 former_name: self.gave_back.then(|| "once mine".into()),
                 corrupt_before: self.corrupt_before,
                 claimed: None,
+                late_entries: false,
                 foreign: false,
                 foreign_revision: 0,
                 of_another: false,

@@ -5,14 +5,14 @@
 //!
 //! 1. When a seat's etcd has had no leader for a while, its agent generates a name for the outage and reports it.
 //! 2. The administrator writes that name to the birth record.
-//! 3. The seat claims the record for the successor, stops etcd, and archives its data except for the database.
-//! 4. It checks once more that the old cluster has no quorum, records `begun`, and bootstraps the successor.
+//! 3. The seat claims the record for the successor, stops etcd, and checks once more that the old cluster has no quorum.
+//! 4. It records `begun`, archives its data except for the database, and bootstraps the successor.
 //! 5. Once the successor has formed and responds, the other seats archive their data and join it.
 //!
 //! ```text
-//!   formed (old) ── claim ──▶ claimed (new) ── etcd stops, database kept ──▶ begun ──▶ formed (new)
-//!       ▲                          │                        │
-//!       └── the old cluster elects a leader after all ──────┘
+//!   formed (old) ── claim ──▶ claimed (new) ── etcd stops ──▶ begun ── data archived ──▶ formed (new)
+//!       ▲                          │
+//!       └── a leader after all ────┘
 //! ```
 //!
 //! # Guarantees
@@ -20,7 +20,8 @@
 //! - A request applies to one seat and one outage. The name is discarded when the quorum returns, so a forgotten
 //!   request cannot trigger a recovery years later.
 //! - Until `begun`, any agent whose member of the old cluster has a leader may withdraw the claim, because the claiming
-//!   seat may never return.
+//!   seat may never return. The data is untouched until then, because that quorum may need this member.
+//! - If the WAL shows that a leader appeared while etcd was stopping, etcd starts again and gets time to find it.
 //! - No other member is stopped before step 5.
 //!
 //! # Assumptions
@@ -50,7 +51,8 @@ pub(crate) fn needs(observed: &Observed, now: Time) -> impl Iterator<Item = Need
     let succeeded = own
         .zip(record)
         .is_some_and(|(own, birth)| successor(birth, own).is_some());
-    let concerns = (observed.outage.is_some() && is_leaderless(observed, now)) || has_claimed(observed) || succeeded;
+    let concerns =
+        (observed.outage.is_some() && is_leaderless(observed, now)) || observed.claims_successor() || succeeded;
     let due = observed.birth.is_stale(now) || observed.peers.is_stale(now);
     NEEDS.into_iter().filter(move |_| concerns && due)
 }
@@ -92,7 +94,7 @@ pub(crate) fn while_running(observed: &Observed, now: Time) -> Option<Draft> {
     if has_leader {
         let open = birth.phase == BirthPhase::Claimed && !birth.begun;
         let after = birth.predecessors.last() == Some(&own) && (open || birth.is_abandoned());
-        return (has_claimed(observed) || after).then(|| {
+        return (observed.claims_successor() || after).then(|| {
             recovering(
                 "the cluster has quorum: canceling the recovery and keeping the existing cluster",
                 Action::WithdrawRecovery,
@@ -129,19 +131,22 @@ pub(crate) fn is_refused(observed: &Observed, now: Time) -> bool {
     observed.lacks_etcdutl && asked && is_leaderless(observed, now)
 }
 
-/// Archives the old cluster's data, keeping its database, if this volume holds the claim for the successor. `None` if
-/// etcd should start from that data instead.
+/// Records `begun` and then archives the old cluster's data, keeping its database, if this volume holds the claim for
+/// the successor. `None` if etcd should start from that data instead.
 pub(crate) fn without_etcd(observed: &Observed, wal: Identity, now: Time) -> Option<Draft> {
-    if !has_claimed(observed) || observed.lacks_etcdutl {
+    if !observed.claims_successor() || observed.lacks_etcdutl {
         return None;
     }
     match observed.birth.check(now) {
         Freshness::Stale => Some(Draft::read([Need::Birth, Need::List(Some(wal.cluster))])),
         Freshness::Fresh(Some(birth)) if successor(birth, wal.cluster).is_some() && claims(observed, birth) => {
-            Some(recovering(
-                "archiving this seat's data and keeping its database for the new cluster",
-                Action::KeepDatabase,
-            ))
+            Some(match birth.begun {
+                false => begin(),
+                true => recovering(
+                    "archiving this seat's data and keeping its database for the new cluster",
+                    Action::KeepDatabase,
+                ),
+            })
         }
         // This is safe even if the record is unreadable: etcd starts from its data, and is stopped again once the
         // record can be read.
@@ -162,10 +167,8 @@ pub(crate) fn may_bootstrap(observed: &Observed, birth: &Birth, now: Time) -> Re
             "the previous cluster regained quorum: canceling the recovery and rejoining it",
             Action::WithdrawRecovery,
         )),
-        _ if !birth.begun && observed.disk.snapshot.is_some() && !observed.lacks_etcdutl => Err(recovering(
-            "starting the new cluster: the previous cluster can no longer be resumed",
-            Action::BeginRecovery,
-        )),
+        // An agent of an earlier release archived the data first.
+        _ if !birth.begun && observed.disk.snapshot.is_some() && !observed.lacks_etcdutl => Err(begin()),
         _ => Ok(()),
     }
 }
@@ -197,6 +200,13 @@ pub(crate) fn outlived(observed: &Observed, wanted: Wanted, now: Time) -> Option
 }
 
 impl Observed {
+    /// Whether the volume records a claim for a cluster other than the one in its WAL.
+    #[must_use]
+    pub fn claims_successor(&self) -> bool {
+        let data = self.disk.wal.map(|wal| wal.cluster);
+        data.is_some() && self.disk.claimed.is_some() && self.disk.claimed != data
+    }
+
     /// Whether this volume claimed a recovery that was abandoned and not replaced by another. Even without a WAL, the
     /// volume then has the database that was kept for the recovery, which may be the last copy of the data.
     #[must_use]
@@ -223,18 +233,19 @@ fn is_ordered(observed: &Observed, birth: &Birth, own: ClusterId) -> bool {
     names_it && (birth.cluster == Some(own) || is_back)
 }
 
-/// Whether the volume records a claim for a cluster other than the one in its WAL.
-fn has_claimed(observed: &Observed) -> bool {
-    let data = observed.disk.wal.map(|wal| wal.cluster);
-    data.is_some() && observed.disk.claimed.is_some() && observed.disk.claimed != data
-}
-
 /// Whether the birth record names this volume as the holder of its claim.
 pub(crate) fn claims(observed: &Observed, birth: &Birth) -> bool {
     let mine = |(_, seat, volume): &(_, _, Option<String>)| {
         *seat == observed.me.seat && volume.as_ref() == Some(&observed.me.volume)
     };
     birth.phase == BirthPhase::Claimed && birth.founder.as_ref().is_some_and(mine)
+}
+
+fn begin() -> Draft {
+    recovering(
+        "starting the new cluster: the previous cluster can no longer be resumed",
+        Action::BeginRecovery,
+    )
 }
 
 fn recovering(why: &str, step: Action) -> Draft {

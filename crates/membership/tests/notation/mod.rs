@@ -13,6 +13,7 @@
 //! volume: …, foreign                                            another cluster's data, which can only seed a new one
 //! volume: …, another's                                          it belongs to another seat or cluster
 //! volume: …, claims c2                                           it has claimed the birth record for that cluster
+//! volume: …, late entries                                       etcd added entries to its WAL after that claim
 //! statefulset: wants 3 | missing | not mine | deleting          as read from the API server
 //! watch: wants 3 | missing | not mine | deleting | unknown      according to the watch
 //! order: 2 a2 first | none                                      a replacement order, in both the read and the watch

@@ -81,6 +81,7 @@ pub(super) fn disk(value: &str) -> Result<Disk, String> {
             ("wal", who) => disk.wal = Some(identity(who)?),
             ("join", who) => disk.join = Some(identity(who)?),
             ("tombstone", who) => disk.tombstone = Some(identity(who)?),
+            ("late", "entries") => disk.late_entries = true,
             ("leftovers", _) => disk.leftovers = true,
             ("nameless", _) => disk.nameless = true,
             ("once", name) => disk.former_name = Some(name.into()),

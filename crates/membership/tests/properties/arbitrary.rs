@@ -194,6 +194,7 @@ impl Choices<'_> {
             corrupt_before: self.rarely(4),
             foreign: self.rarely(12),
             foreign_revision: 0,
+            late_entries: false,
             rollback: RollbackNotes::default(),
             of_another: self.rarely(4),
             claimed: self.rarely(3).then(|| self.cluster()),
@@ -219,6 +220,7 @@ fn recovering(c: &mut Choices<'_>, o: &mut Observed) {
     if !c.rarely(4) {
         o.list.fail(NOW, Unread::Silent);
     }
+    o.disk.late_entries = c.rarely(8);
 }
 
 fn bytes(words: usize) -> impl Strategy<Value = Vec<u8>> {

@@ -46,6 +46,8 @@ pub(crate) enum Fault {
     Slow,
     /// The subject's `etcdutl` exits with an error.
     FailEtcdutl,
+    /// A second member returns just as the subject stops etcd for a recovery.
+    QuorumReturns,
     /// The subject's pod is lost, and with it all unsynced data on its volume.
     PowerLoss,
     /// All seats lose power at once.
@@ -65,7 +67,7 @@ pub(crate) enum Fault {
 }
 
 /// All faults, in the table's order.
-pub(crate) const FAULTS: [Fault; 22] = [
+pub(crate) const FAULTS: [Fault; 23] = [
     Fault::KillAgent,
     Fault::KillEtcd,
     Fault::KillBoth,
@@ -80,6 +82,7 @@ pub(crate) const FAULTS: [Fault; 22] = [
     Fault::CutPeers,
     Fault::Slow,
     Fault::FailEtcdutl,
+    Fault::QuorumReturns,
     Fault::PowerLoss,
     Fault::PowerLossAll,
     Fault::HangDisk,
@@ -130,6 +133,7 @@ impl Fault {
             Self::CutPeers => "cut-peers",
             Self::Slow => "slow",
             Self::FailEtcdutl => "fail-etcdutl",
+            Self::QuorumReturns => "quorum-returns",
             Self::PowerLoss => "power-loss",
             Self::PowerLossAll => "power-loss-all",
             Self::HangDisk => "hang-disk",
@@ -158,6 +162,7 @@ impl Fault {
             Self::CutPeers => "the seat is cut off from the others for 8 s",
             Self::Slow => "everything from and to the seat takes 0.7 s longer, for 8 s",
             Self::FailEtcdutl => "the seat's etcdutl exits with an error",
+            Self::QuorumReturns => "a second member returns just as the seat stops etcd for a recovery",
             Self::PowerLoss => "the pod is lost, and with it all unsynced data on its volume",
             Self::PowerLossAll => "all seats lose power at once",
             Self::HangDisk => "every write to the seat's volume blocks for 18 s",
@@ -233,7 +238,7 @@ impl Fault {
             Self::PauseEtcd if matches!(story, Story::Steady(..)) => return pause(cluster, [subject]),
             Self::PauseEtcd => return pause_leader(cluster, subject).await,
             Self::PauseOthers => return pause(cluster, (0..story.members_before()).filter(|seat| *seat != subject)),
-            Self::Lose | Self::FailEtcdutl | Self::Nothing => {}
+            Self::Lose | Self::FailEtcdutl | Self::QuorumReturns | Self::Nothing => {}
             Self::CutApi => set_api_cut(cluster, true),
             Self::Wipe => replace_pod(cluster, subject, |volumes| drop(volumes.lose(subject))).await?,
             Self::StaleVolume => give_old_volume(cluster, subject).await?,

@@ -102,8 +102,13 @@ const FOLLOWER_ONLY: Reason = Reason {
     why: "it needs a follower, or is the same for the leader",
 };
 
+const NO_RACE: Reason = Reason {
+    letter: 'q',
+    why: "no recovery is between its claim and its beginning at this step",
+};
+
 /// All reasons, by letter.
-pub(crate) const REASONS: [Reason; 16] = [
+pub(crate) const REASONS: [Reason; 17] = [
     NOTHING_SENT,
     NO_ETCD_YET,
     ALONE,
@@ -120,16 +125,19 @@ pub(crate) const REASONS: [Reason; 16] = [
     STEADY_ONLY,
     NOT_SICK,
     FOLLOWER_ONLY,
+    NO_RACE,
 ];
 
 /// The steps before any etcd runs.
-const BEFORE_ETCD: [&str; 8] = [
+const BEFORE_ETCD: [&str; 10] = [
     "found-claim",
     "found-claimed",
     "found-start",
     "restore-claimed",
     "restore-taken",
     "restore-make",
+    "recover-begin",
+    "recover-begun",
     "recover-kept",
     "recover-make",
 ];
@@ -149,7 +157,7 @@ const POWER_LOSS: &[&str] = &[
 /// The steps at which several seats have just written, so that a quorum would hide one seat's loss.
 #[rustfmt::skip]
 const POWER_LOSS_ALL: &[&str] = &[
-    "recover-claimed", "recover-form",
+    "recover-claimed", "recover-begun", "recover-form",
     "rollback-held", "rollback-begin", "rollback-begun", "rollback-archived", "rollback-form",
     "join-added", "join-wal", "join-promoted", "grow-promoted",
     "replace-removed", "hook-removed", "target-tombstone", "tidy-removed", "switch-on-done", "movein-removed",
@@ -170,6 +178,7 @@ pub(crate) fn reason(step: &Step, fault: Fault) -> Option<Reason> {
     let held = step.seam.moment().is_some();
     match (step.story, fault) {
         (_, Fault::FailEtcdutl) if step.name != "rollback-make" => Some(NO_PREPARATION),
+        (_, Fault::QuorumReturns) if !matches!(step.name, "recover-claimed" | "recover-begin") => Some(NO_RACE),
         (_, Fault::Lose) if !held => Some(NOTHING_SENT),
         (Story::Steady(leader, _), Fault::CutLink | Fault::ZeroPages | Fault::Nothing)
             if leader == step.story.subject() =>
@@ -246,6 +255,7 @@ pub(crate) const QUICK: &[&str] = &[
     "grow-start.no-dns",
     "restore-make.kill-both",
     "recover-claimed.kill-agent",
+    "recover-claimed.quorum-returns",
     "rollback-begin.kill-both",
     "rollback-make.fail-etcdutl",
 ];

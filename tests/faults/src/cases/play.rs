@@ -12,7 +12,7 @@ use super::fault::Fault;
 use super::matrix::Case;
 use super::sick::Witness;
 use super::story::Story;
-use super::{heal, large, restore, rollback, storage};
+use super::{heal, large, recover, restore, rollback, storage};
 use crate::cluster::judge::{self, Settled};
 use crate::cluster::sampler::Sampler;
 use crate::cluster::templates::Templates;
@@ -169,6 +169,10 @@ async fn strike(cluster: &Rc<Cluster>, templates: &Templates, case: Case) -> Res
     let (verdict, aftermath) = case.fault.strike(cluster, step).await.context("the fault")?;
     match held {
         Some(held) if case.fault == Fault::FailEtcdutl => rollback::fails_harmlessly(cluster, held, verdict).await?,
+        Some(held) if case.fault == Fault::QuorumReturns => match step.name {
+            "recover-begin" => recover::withdraw_first(cluster, held)?,
+            _ => recover::serve_unnoticed(cluster, story.subject(), held).await?,
+        },
         Some(held) => held.release(verdict),
         None => {}
     }
@@ -241,11 +245,12 @@ async fn give_up(cluster: &Cluster) -> Result<u64> {
 /// Members of wanted seats that have another ID now, although they kept their volume.
 fn replaced(case: Case, before: &Settled, after: &Settled) -> Vec<String> {
     let story = case.step.story;
-    if matches!(story, Story::Recover | Story::Rollback) {
+    if matches!(story, Story::Recover | Story::Rollback) && case.fault != Fault::QuorumReturns {
         return vec![];
     }
     let may_be = |seat: u32| match story {
         Story::Heal | Story::Return => seat == heal::SEAT,
+        Story::Recover => seat == 0,
         _ => seat == story.subject() && (story == Story::Replace || case.fault.replaces()),
     };
     let changed = before.members.iter().filter(|(seat, id)| {

@@ -44,6 +44,8 @@ pub(crate) const STEPS: &[Step] = &[
     step("restore-form", Story::Restore, Seam::Request("PUT configmaps formed", Asked), "\"formed\" is on its way to the birth record"),
     step("recover-claim", Story::Recover, Seam::Request("PUT configmaps claimed", Asked), "the claim to go on from this seat's data is on its way"),
     step("recover-claimed", Story::Recover, Seam::Request("PUT configmaps claimed", Done), "the claim is written, the reply on its way; etcd runs"),
+    step("recover-begin", Story::Recover, Seam::Request("PUT configmaps claimed begun", Asked), "etcd has stopped, and \"begun\" is on its way to the birth record"),
+    step("recover-begun", Story::Recover, Seam::Request("PUT configmaps claimed begun", Done), "\"begun\" is written, the reply on its way; the data is in place"),
     step("recover-kept", Story::Recover, Seam::Line("archived the data, keeping its database"), "the data is set aside, and its database kept"),
     step("recover-make", Story::Recover, Seam::Making, "`etcdutl` is about to make etcd's data from it"),
     step("recover-start", Story::Recover, Seam::Door, "the data is made, etcd is about to start with it"),

@@ -14,6 +14,7 @@ use hyper::body::{Bytes, Frame, Incoming};
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response};
 use hyper_util::rt::TokioIo;
+use muster_api::protocol::birth::key::BEGUN;
 use muster_api::protocol::rollback::record::{PROGRESS, Progress};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
@@ -199,11 +200,12 @@ fn json_type(response: &mut Response<Body>) {
     response.headers_mut().insert(hyper::header::CONTENT_TYPE, kind);
 }
 
-/// The phase of a birth record, and the state of its rollback if it has one.
+/// The phase of a birth record, and the state of its rollback or recovery if it has one.
 fn phase(data: &Value) -> String {
     let phase = data["phase"].as_str().unwrap_or_default();
     match serde_json::from_str::<Progress>(data[PROGRESS].as_str().unwrap_or_default()) {
         Ok(progress) => format!("{phase} {:?}", progress.state),
+        Err(_) if data[BEGUN] == "true" => format!("{phase} begun"),
         Err(_) => phase.to_owned(),
     }
 }

@@ -272,7 +272,7 @@ impl Objects {
     }
 
     /// Stores the birth record's data, and keeps its annotations.
-    fn store_birth(&self, data: Value) -> Value {
+    pub(crate) fn store_birth(&self, data: Value) -> Value {
         let known = self.birth().unwrap_or_default();
         self.store_annotated_birth(data, &known["metadata"]["annotations"])
     }

@@ -65,7 +65,7 @@ pub mod key {
     pub const RECOVER: &str = "recover";
     /// The IDs of the clusters that recoveries have replaced, oldest first.
     pub const PREDECESSORS: &str = "predecessors";
-    /// `true` once the data of a claimed successor has been created. Until then, its predecessor may resume.
+    /// `true` once a claimed successor has begun. Until then, any member of its predecessor may withdraw the claim.
     pub const BEGUN: &str = "begun";
 
     /// `true` if the cluster bootstraps from another cluster's volumes.
@@ -130,7 +130,7 @@ pub struct BirthRecord {
     pub recover: Option<String>,
     /// The clusters that recoveries have replaced, oldest first. This cluster started from the data of the last one.
     pub predecessors: Vec<HexId>,
-    /// True once the data of a claimed successor has been created. Its predecessor then never resumes.
+    /// True once a claimed successor has begun. Only its founder can then withdraw the claim.
     pub begun: bool,
     /// The client URLs of an external etcd cluster to join; empty for an independent cluster.
     pub joins: Vec<String>,

@@ -17,6 +17,15 @@ pub const SEATS: usize = 3;
 /// The initial cluster. Its successors have higher numbers.
 pub const OLD: u8 = 1;
 
+/// A deliberate bug, which the search must find. Earlier releases have both.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Bug {
+    /// The founder archives its data before it records `begun`.
+    ArchivesFirst,
+    /// The founder does not check its WAL after etcd has stopped.
+    IgnoresLateEntries,
+}
+
 /// A volume.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct SeatVolume {
@@ -28,6 +37,8 @@ pub struct SeatVolume {
     pub claim: u8,
     /// The cluster for which a database was kept; 0 for none.
     pub kept: u8,
+    /// Whether its member had a leader when it was stopped for this volume's claim, and has not started since.
+    pub late_entries: bool,
 }
 
 /// A seat with its agent.
@@ -98,6 +109,8 @@ pub struct World {
     pub served: u8,
     /// The remaining budget of faults and of requests.
     pub left: (u8, u8),
+    /// The deliberate bug, if any.
+    pub bug: Option<Bug>,
 }
 
 impl World {
@@ -128,6 +141,7 @@ impl World {
             volumes: 3,
             served: 1 << OLD,
             left: (faults, orders),
+            bug: None,
         }
     }
 

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use muster_membership::{Action, ArchiveReason, Memory, StartPlan, decide};
 
 use super::view::token;
-use super::{OLD, Plan, Record, RecoveringSeat, SeatVolume, World};
+use super::{Bug, OLD, Plan, Record, RecoveringSeat, SeatVolume, World};
 use crate::exhaustive::{Broken, ensure};
 use crate::state::fingerprint;
 use crate::time::NOW;
@@ -93,7 +93,11 @@ impl World {
                     | Action::Start(StartPlan::New { .. } | StartPlan::Resume)
             )
         };
-        decision.actions.iter().find(concerns).cloned()
+        let archives_first = self.bug == Some(Bug::ArchivesFirst) && self.seats[seat].volume.data > 0;
+        Some(match decision.actions.iter().find(concerns)? {
+            Action::BeginRecovery if archives_first => Action::KeepDatabase,
+            action => action.clone(),
+        })
     }
 
     /// Takes an action. Writes to the record are compare-and-swap.
@@ -125,14 +129,12 @@ impl World {
             Action::WithdrawRecovery if unchanged => self.withdraw(seat, read)?,
             Action::BeginRecovery if unchanged => self.record.begun = true,
             Action::EndForSuccessor => {
+                let claims = ![0, old].contains(&self.seats[seat].volume.claim);
+                self.seats[seat].volume.late_entries = claims && self.serves(seat, old);
                 (self.seats[seat].running, self.seats[seat].ended) = (false, true);
                 self.seats[seat].outage = (self.seats[seat].outage + 1) % 3;
             }
-            Action::KeepDatabase if idle => {
-                ensure(old > 0, "there is no data to keep")?;
-                let volume = &mut self.seats[seat].volume;
-                (volume.kept, volume.data) = (read.cluster, 0);
-            }
+            Action::KeepDatabase if idle => self.keep_database(seat, read)?,
             Action::Archive(ArchiveReason::Superseded) if idle => {
                 // Check the cluster that was read: by now the record may be claimed for its successor.
                 ensure(
@@ -146,13 +148,28 @@ impl World {
                 self.volumes += 1;
             }
             Action::Archive(reason) if idle => return Err(Broken(format!("data is set aside: {reason}"))),
-            Action::Start(StartPlan::Resume) if idle => self.seats[seat].running = true,
+            Action::Start(StartPlan::Resume) if idle => {
+                let it = &mut self.seats[seat];
+                it.ended &= !it.volume.late_entries;
+                (it.running, it.volume.late_entries) = (true, false);
+            }
             Action::Start(StartPlan::New { token, from_snapshot }) if idle => {
                 self.found(seat, token, *from_snapshot)?
             }
             Action::MarkFormed if unchanged => self.record.formed = true,
             _ => {}
         }
+        Ok(())
+    }
+
+    /// Invariant 3: a quorum that has returned may need this member.
+    fn keep_database(&mut self, seat: usize, read: Record) -> Result<(), Broken> {
+        let volume = &mut self.seats[seat].volume;
+        ensure(volume.data > 0, "there is no data to keep")?;
+        let stands = [self.record.cluster, self.record.abandoned].contains(&read.cluster);
+        ensure(stands, "data is archived for a recovery that was canceled")?;
+        ensure(!volume.late_entries, "a member is taken from its quorum")?;
+        (volume.kept, volume.data) = (read.cluster, 0);
         Ok(())
     }
 

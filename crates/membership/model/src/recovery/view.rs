@@ -7,7 +7,7 @@ use muster_membership::{
     MemberList, Observed, Peer, Reading, Rollback, Seat, Stop, Time, Unread, Wanted, Workload, founding_cluster_id,
 };
 
-use super::{OLD, Record, SEATS, World};
+use super::{Bug, OLD, Record, SEATS, World};
 use crate::time::NOW;
 
 pub(crate) fn url(seat: usize) -> String {
@@ -120,6 +120,7 @@ impl World {
             wal_seen: wal.is_some(),
             claimed: (volume.claim > 0).then(|| self.id(volume.claim)),
             snapshot: (volume.kept > 0 && volume.kept == self.record.cluster).then(|| token(volume.kept)),
+            late_entries: volume.late_entries && self.bug != Some(Bug::IgnoresLateEntries),
             ..Disk::default()
         };
         o.launcher = match it.running {

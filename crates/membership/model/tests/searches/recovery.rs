@@ -1,7 +1,7 @@
 //! Every interleaving of actions, faults and requests in a recovery, within small bounds. `make model` has wider ones.
 
 use muster_membership_model::exhaustive::search;
-use muster_membership_model::recovery::{OLD, Record, SeatVolume, World};
+use muster_membership_model::recovery::{Bug, OLD, Record, SeatVolume, World};
 
 fn ends_in_one_cluster(faults: u8, orders: u8) {
     match search(World::serving(faults, orders)) {
@@ -19,6 +19,39 @@ fn two_faults_and_a_request_end_in_one_cluster() {
 #[test]
 fn a_fault_and_two_requests_end_in_one_cluster() {
     ends_in_one_cluster(1, 2);
+}
+
+#[test]
+fn the_races_with_a_returning_quorum_are_found() {
+    search(interrupted_recovery()).unwrap();
+    for bug in [Bug::ArchivesFirst, Bug::IgnoresLateEntries] {
+        let mut world = interrupted_recovery();
+        world.bug = Some(bug);
+        assert!(search(world).is_err(), "{bug:?} is not found");
+    }
+}
+
+/// Seat 0 has claimed a recovery and restarted. Seat 1 is down, and seat 2 has lost its volume.
+fn interrupted_recovery() -> World {
+    let mut world = abandoned_recovery(&[2]);
+    (world.record.abandoned, world.left) = (0, (1, 0));
+    (world.seats[0].running, world.seats[1].running, world.seats[1].up) = (false, false, false);
+    world
+}
+
+#[test]
+fn an_upgraded_agent_continues_with_data_that_was_archived_before_begun() {
+    let mut world = interrupted_recovery();
+    let volume = &mut world.seats[0].volume;
+    (volume.data, volume.kept) = (0, OLD + 1);
+    search(world).unwrap();
+}
+
+#[test]
+fn a_downgraded_agent_continues_with_data_that_is_in_place_after_begun() {
+    let mut world = interrupted_recovery();
+    (world.record.begun, world.bug) = (true, Some(Bug::ArchivesFirst));
+    search(world).unwrap();
 }
 
 /// An abandoned recovery from seat 0, after which the volumes of `lost` are gone. Reaching this state takes three

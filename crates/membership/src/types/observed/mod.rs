@@ -89,6 +89,8 @@ pub struct Disk {
     pub corrupt_before: bool,
     /// The cluster for which this volume has claimed the birth record.
     pub claimed: Option<ClusterId>,
+    /// Whether etcd has just exited, and added entries to its WAL while this volume claimed a successor.
+    pub late_entries: bool,
     /// If there is a snapshot to bootstrap from, the token of the claim that it is for.
     pub snapshot: Option<String>,
     /// Whether the data is another cluster's, and can only seed a new cluster.
@@ -161,7 +163,7 @@ pub struct Birth {
     pub recover: Option<String>,
     /// The clusters that this one has replaced through such requests. The last is its direct predecessor.
     pub predecessors: Vec<ClusterId>,
-    /// Whether the claimed successor has its data and has begun, so that its predecessor cannot be resumed.
+    /// Whether the claimed successor has begun, so that only its founder can withdraw the claim.
     pub begun: bool,
     /// The client URLs of the external cluster that the seats should join. Empty if they bootstrap their own.
     pub joins: Vec<String>,

@@ -120,6 +120,9 @@ impl Seen<'_> {
 
     /// This is the last moment at which the predecessor may come back.
     pub(super) fn begin_recovery(&self) -> Result<(), String> {
+        if self.o.disk.wal.is_some() {
+            return self.may_replace_its_cluster();
+        }
         self.can_finish()?;
         let birth = self.birth()?;
         let before = birth.predecessors.last().ok_or("nothing went before")?;
@@ -141,12 +144,20 @@ impl Seen<'_> {
     }
 
     pub(super) fn keep_database(&self) -> Result<(), String> {
+        ensure(self.birth()?.begun, "the claim can still be withdrawn")?;
+        self.may_replace_its_cluster()
+    }
+
+    fn may_replace_its_cluster(&self) -> Result<(), String> {
         self.can_finish()?;
         let (_, mine) = self.successor()?;
         ensure(mine && self.waits_for_plan(), "not the founder, or etcd runs")?;
         let quorum = fresh(&self.o.list).is_some_and(|list| Ok(list.cluster) == self.data());
         // An adopted volume is a copy, whose original cluster may still serve.
-        ensure(!quorum || self.o.disk.foreign, "there is a quorum")
+        ensure(
+            !(quorum || self.o.disk.late_entries) || self.o.disk.foreign,
+            "there is a quorum",
+        )
     }
 
     pub(super) fn superseded(&self, data: ClusterId) -> Result<(), String> {
