@@ -43,7 +43,7 @@ pub(crate) enum BackupCommand {
     /// Write every change of an etcd cluster to a store, until stopped
     Archive(ArchiveArguments),
     /// Send a saved snapshot to the agent that bootstraps a new cluster
-    Restore(RestoreArguments),
+    Restore(Box<RestoreArguments>),
     /// Print what --latest-of and --until select: the key of a snapshot, or REVISION@TIMELINE
     Resolve(ResolveArguments),
     /// Copy muster-backup and age to a directory, so that `save --verify` can run in the etcd image
@@ -162,6 +162,9 @@ pub(crate) struct SaveArguments {
     /// UID of the EtcdCluster; retention never deletes snapshots with a different UID
     #[arg(long, value_name = "UID")]
     pub(crate) instance: Option<String>,
+    /// The data to restore that the cluster's manifest names, or `none`; recorded for `restore --pin`
+    #[arg(long, env = "MUSTER_PIN", value_name = "TEXT")]
+    pub(crate) pin: Option<String>,
     /// Mark the snapshot as doubtful, because the members' data differs and no majority agrees
     #[arg(long)]
     pub(crate) doubtful: bool,
@@ -193,6 +196,9 @@ pub(crate) struct ArchiveArguments {
     /// UID of the EtcdCluster; timelines with a different UID are never continued or pruned
     #[arg(long, value_name = "UID")]
     pub(crate) instance: Option<String>,
+    /// The data to restore that the cluster's manifest names, or `none`; recorded for `restore --pin`
+    #[arg(long, env = "MUSTER_PIN", value_name = "TEXT")]
+    pub(crate) pin: Option<String>,
     /// How long a change may wait before it is written to the store, from 1s to 5m
     #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = interval)]
     pub(crate) interval: Duration,
@@ -253,6 +259,24 @@ pub(crate) struct Keep {
     pub(crate) monthly: Option<usize>,
 }
 
+/// The check for a source that is left over from an earlier restore. The etcd chart passes these in the environment, because its
+/// values may name an older image, which would reject the flags.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct PinArguments {
+    /// Stop if a restored cluster has saved snapshots with this --pin under --own-name
+    #[arg(long, env = "MUSTER_PIN", value_name = "TEXT")]
+    pub(crate) pin: Option<String>,
+    /// Name under which the new cluster is backed up
+    #[arg(long, env = "MUSTER_OWN_NAME", value_name = "NAMESPACE/NAME", value_parser = cluster, requires = "pin")]
+    pub(crate) own_name: Option<String>,
+    /// Store to which the new cluster is backed up [default: --store]
+    #[arg(long, env = "MUSTER_OWN_STORE", value_name = "URL", value_parser = store_url, requires = "own_name")]
+    pub(crate) own_store: Option<Url>,
+    /// Restore in spite of --pin, as long as this is the newest of those snapshots
+    #[arg(long, env = "MUSTER_INSTEAD_OF", value_name = "KEY", requires = "own_name")]
+    pub(crate) instead_of: Option<String>,
+}
+
 /// The arguments of `restore`.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct RestoreArguments {
@@ -262,6 +286,8 @@ pub(crate) struct RestoreArguments {
     pub(crate) choice: Choice,
     #[command(flatten)]
     pub(crate) point: PointArguments,
+    #[command(flatten)]
+    pub(crate) pinned: PinArguments,
     /// Keep the users, roles and authentication setting of the running cluster with these client URLs
     #[arg(long, value_name = "URL,URL,…", value_delimiter = ',')]
     pub(crate) users_from: Vec<Url>,

@@ -270,7 +270,7 @@ startFromSnapshot:
   enabled: false
   # A PVC with the snapshot. Empty means the store of disasterRecovery.
   existingClaim: ""
-  # A snapshot's key, or the path of a file from etcdctl or Bitnami's chart. Empty means the latest snapshot.
+  # A snapshot's key, or the path of a file from etcdctl or Bitnami's chart; remove it after the restore. Empty means the latest snapshot.
   snapshotFilename: ""
   # The cluster whose latest snapshot that is, as NAMESPACE/NAME. Empty means this one.
   latestOf: ""

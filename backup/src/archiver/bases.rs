@@ -179,6 +179,7 @@ async fn snapshot(
         verify: None,
         schedule: Some(watching.timeline.base_schedule()),
         instance: own.instance.clone(),
+        pin: own.pin.clone(),
         doubtful: false,
         keep: Keep::default(),
         result: ResultArguments {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
+use muster_api::HexId;
 use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::values::time;
 
@@ -21,6 +22,25 @@ pub(crate) fn deletable(history: &History, new: &SavedSnapshot, keep: Keep, now:
     deletable
 }
 
+/// Whether `entry` falls under the retention of this schedule, for the etcd cluster `id` at this revision.
+pub(crate) fn governs(
+    entry: &SavedSnapshot,
+    schedule: Option<&str>,
+    instance: Option<&str>,
+    id: HexId,
+    revision: i64,
+) -> bool {
+    // Entries of format version 2 name no instance.
+    let same_instance = entry.instance.is_none() || entry.instance.as_deref() == instance;
+    entry.schedule.as_deref() == schedule && entry.cluster_id == id && same_instance && entry.revision <= revision
+}
+
+/// The snapshots that may displace older ones, newest first: a quorum confirmed them, and their clock was not ahead.
+pub(crate) fn confirmed<'a>(oldest_first: &[&'a SavedSnapshot], now: Timestamp) -> Vec<&'a SavedSnapshot> {
+    let is_good = |it: &&SavedSnapshot| !it.doubtful && time::parse_lenient(&it.taken_at).is_some_and(|at| at <= now);
+    oldest_first.iter().rev().copied().filter(is_good).collect()
+}
+
 /// The snapshots of `new`'s schedule that no rule keeps, oldest first. Doubtful snapshots are worthless once `new` has
 /// all writes, and never displace another snapshot.
 ///
@@ -30,12 +50,13 @@ pub(crate) fn deletable(history: &History, new: &SavedSnapshot, keep: Keep, now:
 /// or rolled back has the same cluster ID as the original.
 fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> Vec<SavedSnapshot> {
     let ours = |entry: &SavedSnapshot| {
-        // Entries of format version 2 name no instance.
-        let same_instance = entry.instance.is_none() || entry.instance == new.instance;
-        entry.schedule == new.schedule
-            && entry.cluster_id == new.cluster_id
-            && same_instance
-            && entry.revision <= new.revision
+        governs(
+            entry,
+            new.schedule.as_deref(),
+            new.instance.as_deref(),
+            new.cluster_id,
+            new.revision,
+        )
     };
     let of_schedule = entries
         .into_iter()
@@ -143,6 +164,7 @@ mod tests {
             doubtful: false,
             schedule: schedule.map(str::to_owned),
             seconds: 0,
+            pin: None,
             pruned: vec![],
             instance: None,
         };

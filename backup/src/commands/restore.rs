@@ -19,6 +19,7 @@ use muster_api::protocol::status_report::{SeatPhase, StatusReport};
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
 use crate::restore::payload::Payload;
+use crate::restore::pin;
 use crate::restore::rebuild::{Rebuild, Users, Wanted};
 use crate::restore::source::ChosenSnapshot;
 use crate::restore::upload::{Body, Broken, FoundingSeat};
@@ -53,6 +54,7 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
         wait_for(&seat, patience).await?;
     }
     let snapshot = prepare(&store, arguments, patience).await?;
+    pin::check(arguments, &snapshot.source(), patience).await?;
     let result = match &snapshot {
         Payload::Stored(ChosenSnapshot::Own(saved, _)) => BackupResult::HandedIn((**saved).clone()),
         Payload::Stored(ChosenSnapshot::Foreign { .. }) => BackupResult::Imported(snapshot.source()),

@@ -7,7 +7,9 @@ use async_compression::Level;
 use async_compression::tokio::write::ZstdEncoder;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::protocol::backup_result::SavedSnapshot;
+use muster_api::values::bytes::{self, Style};
 use muster_api::values::password::password_in;
+use muster_api::{HexId, Reason};
 use tokio_util::sync::CancellationToken;
 
 use crate::catalog::retention;
@@ -59,16 +61,21 @@ async fn save(
     patience: Duration,
     shutdown: &CancellationToken,
 ) -> Result<SavedSnapshot, BackupError> {
-    let choice = unless(shutdown, choose(arguments, patience)).await?;
-    let mut snapshot = take(store, choice, None, arguments, patience, shutdown).await?;
-    // The snapshot is saved whatever happens next, and a terminating pod must still report that in time.
     let mut pruned = vec![];
+    let mut snapshot = loop {
+        let choice = unless(shutdown, choose(arguments, patience)).await?;
+        let (id, revision) = (choice.source.status.cluster, choice.revision);
+        match take(store, choice, None, arguments, patience, shutdown).await {
+            Err(full) if full.reason == Reason::StoreFull => {
+                unless(shutdown, make_room(store, id, revision, arguments, full, &mut pruned)).await?;
+            }
+            saved => break saved?,
+        }
+    };
+    // The snapshot is saved whatever happens next, and a terminating pod must still report that in time.
     tokio::select! {
         () = tidy(store, &snapshot, arguments, &mut pruned) => {}
         () = shutdown.cancelled() => {}
-    }
-    for key in &pruned {
-        tracing::info!("deleted {key}, which the retention no longer keeps");
     }
     snapshot.pruned = pruned;
     Ok(snapshot)
@@ -115,6 +122,7 @@ pub(crate) async fn take(
             doubtful: !is_current || arguments.doubtful,
             instance: arguments.instance.clone(),
             schedule: arguments.schedule.clone(),
+            pin: arguments.pin.clone(),
             seconds: begin.elapsed().as_secs(),
             pruned: vec![],
         };
@@ -122,6 +130,9 @@ pub(crate) async fn take(
         Ok::<_, BackupError>(snapshot)
     };
     let saved = saved.await;
+    if saved.as_ref().is_err_and(|error| error.reason == Reason::StoreFull) {
+        store.discard(&taken.key, !arguments.recipients.is_empty()).await;
+    }
     store.release_key(&taken.key).await;
     let snapshot = saved?;
     tracing::info!(
@@ -187,6 +198,68 @@ async fn transfer(
             Err(error)
         }
     }
+}
+
+/// Applies retention as the last successful run would have with today's policy, and adds each deleted key to `gone`. The snapshot that
+/// does not exist yet displaces no other. `id` and `revision` are those of the running cluster.
+///
+/// # Errors
+/// No snapshot was deleted, so the store is still `full`.
+async fn make_room(
+    store: &SnapshotStore,
+    id: HexId,
+    revision: i64,
+    arguments: &SaveArguments,
+    full: BackupError,
+    gone: &mut Vec<String>,
+) -> Result<(), BackupError> {
+    store.sweep(&arguments.cluster).await;
+    let Ok(history) = store.outline(&arguments.cluster).await else {
+        return Err(full);
+    };
+    let (before, now) = (gone.len(), Timestamp::now());
+    let (own, others): (Vec<_>, Vec<_>) = history.snapshots.iter().partition(|it| {
+        retention::governs(
+            it,
+            arguments.schedule.as_deref(),
+            arguments.instance.as_deref(),
+            id,
+            revision,
+        )
+    });
+    if arguments.keep != Keep::default() {
+        for last in retention::confirmed(&own, now) {
+            if store
+                .data(last)
+                .await
+                .is_ok_and(|data| data.meta.size == last.stored_size)
+            {
+                store
+                    .delete(&retention::deletable(&history, last, arguments.keep, now), gone)
+                    .await;
+                break;
+            }
+        }
+    }
+    if gone.len() > before {
+        return Ok(());
+    }
+    let size = |all: &[&SavedSnapshot]| bytes::format(all.iter().map(|it| it.stored_size).sum(), Style::Decimal);
+    let mut sentences = vec![full.to_string()];
+    if !own.is_empty() && arguments.schedule.is_some() {
+        let (count, size) = (own.len(), size(&own));
+        sentences.push(format!(
+            "This schedule keeps {count} ({size}), and needs space for one more"
+        ));
+    }
+    if let Some(oldest) = others.first() {
+        let (count, size, oldest) = (others.len(), size(&others), &oldest.key);
+        sentences.push(format!(
+            "The retention does not cover snapshots of earlier clusters or other schedules, of which there are {count} ({size}), \
+             beginning with {oldest}: delete the files of those that you no longer need"
+        ));
+    }
+    Err(BackupError::new(full.reason, sentences.join(". ")))
 }
 
 /// Applies retention and deletes the leftovers of failed runs, adding each deleted key to `gone` at once. A snapshot

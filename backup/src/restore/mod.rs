@@ -1,6 +1,7 @@
 //! The code that `restore` and `fetch` share: reading or rebuilding a snapshot, and delivering it.
 
 pub(crate) mod payload;
+pub(crate) mod pin;
 pub(crate) mod rebuild;
 pub(crate) mod source;
 pub(crate) mod upload;

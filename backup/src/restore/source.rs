@@ -200,6 +200,7 @@ mod tests {
                 schedule: None,
                 instance: None,
                 seconds: 0,
+                pin: None,
                 pruned: vec![],
             };
             ChosenSnapshot::from(snapshot)

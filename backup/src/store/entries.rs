@@ -136,7 +136,7 @@ impl SnapshotStore {
         }
     }
 
-    async fn has(&self, path: &Path) -> Result<bool, BackupError> {
+    pub(super) async fn has(&self, path: &Path) -> Result<bool, BackupError> {
         Ok(self.found(path, self.objects.head(path).await).await?.is_some())
     }
 

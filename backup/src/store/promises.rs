@@ -1,5 +1,6 @@
 //! The promises of the continuous schedules in a store. Older releases take their files for another tool's.
 
+use muster_api::Reason;
 use object_store::path::Path;
 use object_store::{ObjectStore as _, ObjectStoreExt as _};
 
@@ -36,9 +37,14 @@ impl SnapshotStore {
     pub(crate) async fn promise(&self, cluster: &str, own: &Promise, others: &[Promise]) -> Result<(), BackupError> {
         let stored = self.promises(cluster).await?;
         let unknown = others.iter().filter(|other| !stored.iter().any(|it| it.is_by(other)));
+        let is_covered = stored.iter().any(|it| it.is_by(own) && it.window >= own.window);
         for promise in unknown.chain(Some(own).filter(|own| !stored.contains(own))) {
-            self.write_again(&path(cluster, promise), &CONTENT.into(), "cannot record the window")
-                .await?;
+            let (path, content) = (path(cluster, promise), CONTENT.into());
+            match self.write_again(&path, &content, "cannot record the window").await {
+                // Pruning to a shorter window is what frees a full store. The longer one stands until then.
+                Err(error) if error.reason == Reason::StoreFull && promise == own && is_covered => return Ok(()),
+                written => written?,
+            }
         }
         for earlier in stored.iter().filter(|it| it.is_by(own) && *it != own) {
             if let Err(error) = self.objects.delete(&path(cluster, earlier)).await {

@@ -11,7 +11,7 @@ use super::{BEGUN, ENTRY, SnapshotStore, data_path, entry_path, is_own, refusal,
 
 /// The age after which an unfinished file counts as abandoned.
 const OLD: Duration = Duration::from_secs(24 * 60 * 60);
-/// The most snapshots that one run deletes. Each is reported in the termination message, which is limited to a few
+/// The most snapshots that are deleted at a time. Each is reported in the termination message, which is limited to a few
 /// kilobytes.
 const MOST_DELETED: usize = 20;
 
@@ -26,6 +26,7 @@ impl SnapshotStore {
             let deleted = async {
                 self.objects.delete(&entry).await?;
                 gone.push(snapshot.key.clone());
+                tracing::info!("deleted {}, which the retention no longer keeps", snapshot.key);
                 self.objects.delete(&data).await
             };
             if let Err(error) = deleted.await {
@@ -36,6 +37,13 @@ impl SnapshotStore {
                     break;
                 }
             }
+        }
+    }
+
+    /// Deletes the data of a failed run, whose entry no longer fitted into the store. The caller still holds the key.
+    pub(crate) async fn discard(&self, key: &str, encrypted: bool) {
+        if self.has(&entry_path(key)).await == Ok(false) {
+            _ = self.objects.delete(&data_path(key, encrypted)).await;
         }
     }
 

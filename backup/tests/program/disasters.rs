@@ -8,7 +8,7 @@ use crate::seat::Seat;
 use crate::world::{CLUSTER, World};
 
 /// Saves a snapshot of a member at this revision. It gets the next second of 2020, so that the order is certain.
-async fn save(world: &World, revision: u64, member: Member, more: &[&str]) -> SavedSnapshot {
+pub(crate) async fn save(world: &World, revision: u64, member: Member, more: &[&str]) -> SavedSnapshot {
     let saved = world.save(&Member { revision, ..member }.start().await, more).await;
     let path = |key: &str, end: &str| world.path("store").join(format!("{key}.{end}"));
     let second = world.files().len();
@@ -128,4 +128,78 @@ async fn a_member_with_the_alarm_corrupt_gives_no_snapshot() {
     let (right, wrong) = (alarmed(1, 7, 2).start().await, alarmed(2, 9, 3).start().await);
     let saved = world.save(&format!("{right},{wrong}"), &[]).await;
     assert_eq!(saved.size, snapshot(2).len() as u64);
+}
+
+/// Saves a snapshot of a cluster that was restored, and has had this many writes since.
+async fn save_restored(world: &World, writes: u64, more: &[&str]) -> SavedSnapshot {
+    save(
+        world,
+        3_000_000_000_000 + writes,
+        Member { cluster: 6, ..voter() },
+        more,
+    )
+    .await
+}
+
+#[tokio::test]
+async fn a_pin_that_was_restored_before_needs_a_confirmation_that_names_the_newest_snapshot() {
+    let (world, seat) = (World::new(), Seat::start(&[], &[], None).await);
+    let january = save(&world, 4, voter(), &[]).await.key;
+    let restore = [
+        "restore",
+        "--key",
+        &january,
+        "--pin=p",
+        "--own-name",
+        CLUSTER,
+        "--to",
+        &seat.url,
+    ];
+    save_restored(&world, 0, &["--pin=none"]).await;
+    world.run(&restore).await.unwrap();
+
+    let june = save_restored(&world, 1, &["--pin=p"]).await.key;
+    let failure = world.failure(&restore).await;
+    assert_eq!(failure.reason, Reason::BackupAmbiguous.name());
+    assert!(
+        failure.message.contains(&january) && failure.message.contains(&june),
+        "{failure:?}"
+    );
+    let confirmed = [&restore[..], &["--instead-of", &june]].concat();
+    world.run(&confirmed).await.unwrap();
+
+    let july = save_restored(&world, 2, &["--pin=p"]).await.key;
+    assert!(world.failure(&confirmed).await.message.contains(&july));
+    assert_eq!(seat.talk.lock().unwrap().whole.len(), 2);
+}
+
+#[tokio::test]
+async fn a_pinned_file_is_compared_with_an_earlier_releases_snapshots_in_another_store() {
+    let (world, own, seat) = (World::new(), World::new(), Seat::start(&[], &[], None).await);
+    let june = save_restored(&own, 1, &[]).await.key;
+    std::fs::create_dir(world.path("store")).unwrap();
+    std::fs::write(world.path("store/db"), snapshot(2)).unwrap();
+    let own = format!("--own-store={}", own.store());
+    let restore = [
+        "restore",
+        "--key=db",
+        "--pin=db",
+        "--own-name",
+        CLUSTER,
+        &own,
+        "--to",
+        &seat.url,
+    ];
+    assert!(world.failure(&restore).await.message.contains(&june));
+}
+
+#[tokio::test]
+async fn a_restore_drill_that_saves_beside_the_original_does_not_become_the_latest() {
+    let world = World::new();
+    save_restored(&world, 0, &[]).await;
+    save(&world, 4, voter(), &[]).await;
+    let original = save(&world, 5, voter(), &[]).await;
+    save_restored(&world, 0, &[]).await;
+    let failure = world.failure(&["resolve", "--latest-of", CLUSTER]).await;
+    assert!(failure.message.contains(&original.key), "{failure:?}");
 }

@@ -19,6 +19,8 @@ mod etcd;
 #[cfg(test)]
 mod foreign;
 #[cfg(test)]
+mod full_volume;
+#[cfg(test)]
 mod ill_stores;
 #[cfg(test)]
 mod month;

@@ -77,7 +77,7 @@ reasons! {
     AwaitingNewVolume: Seat, "The seat does not join while an order to replace its member and PVC stands.";
     AwaitingTurn: Seat, "The seat is waiting for a seat with a higher ordinal to leave first.";
     BackedUp: Condition, "The cluster's last backup succeeded.";
-    BackupAmbiguous: Backup, "latestOf cannot choose a snapshot, because an earlier one may be better than the latest.";
+    BackupAmbiguous: Backup, "A restore waits for your choice, because another snapshot may be better than the latest or the named one.";
     BackupFailed: Condition OperatorEvent, "The cluster's last backup failed; the message gives the cause.";
     BackupInterrupted: Backup, "The Job's pod terminated before it finished.";
     BackupMissing: Backup, "The backup was not found in the store.";

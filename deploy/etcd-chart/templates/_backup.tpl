@@ -1,6 +1,6 @@
 {{/*
 The template of a pod that runs muster-backup, as YAML. Takes a map with the root context, the command, its further arguments,
-and the store as a url or as a claim with a subPath.
+and the store as a url or as a claim with a subPath. A restore adds environment variables, and the cluster's own store if that is another.
 */}}
 {{- define "muster-etcd.backupPod" -}}
 {{- $root := .root }}
@@ -10,6 +10,9 @@ and the store as a url or as a claim with a subPath.
 {{- $agent := $root.Values.agent.image }}
 {{- $image := dict "registry" $agent.registry "repository" (regexReplaceAll "agent$" $agent.repository "backup") "tag" $agent.tag }}
 {{- $arguments := concat (list .command (print "--store=" (.store.url | default "file:///backups"))) .arguments }}
+{{- $own := .own | default dict }}
+{{- /* A pod that has the same PVC as two volumes does not start. */}}
+{{- $ownVolume := ternary "backups" "own" (eq (tpl ($own.claim | default "") $root) (tpl (.store.claim | default "") $root)) }}
 {{- $secrets := dict }}
 {{- with $values.existingSecret }}
 {{- $_ := set $secrets "store" (tpl . $root) }}
@@ -39,11 +42,21 @@ spec:
     - name: {{ .command }}
       image: {{ include "muster-etcd.image" (list $root (mergeOverwrite $image ($values.image | default dict))) | quote }}
       args: {{ toJson $arguments }}
+      env:
+        - {name: MUSTER_PIN, value: {{ include "muster-etcd.pin" $root | default "none" | quote }}}
+        {{- range $variable, $value := .variables }}
+        {{- if $value }}
+        - {name: {{ $variable }}, value: {{ quote $value }}}
+        {{- end }}
+        {{- end }}
       resources: {{ include "muster-etcd.resources" $job.resources | fromJson | default (dict "requests" (dict "cpu" "10m" "memory" "64Mi") "limits" (dict "cpu" "2" "memory" "256Mi")) | toJson }}
       securityContext: {{ (first (include "muster-etcd.objects" $root | fromJson).pod.spec.containers).securityContext | toJson }}
       volumeMounts:
         {{- if .store.claim }}
         - {name: backups, mountPath: /backups, subPath: {{ .store.subPath | default "" | quote }}}
+        {{- end }}
+        {{- if $own.claim }}
+        - {name: {{ $ownVolume }}, mountPath: /own, subPath: {{ $own.subPath | default "" | quote }}}
         {{- end }}
         {{- range $folder, $_ := $secrets }}
         - {name: {{ $folder }}, mountPath: /etc/muster/{{ $folder }}, readOnly: true}
@@ -51,6 +64,9 @@ spec:
   volumes:
     {{- with .store.claim }}
     - {name: backups, persistentVolumeClaim: {claimName: {{ tpl . $root | quote }}}}
+    {{- end }}
+    {{- if and $own.claim (eq $ownVolume "own") }}
+    - {name: own, persistentVolumeClaim: {claimName: {{ tpl $own.claim $root | quote }}}}
     {{- end }}
     {{- range $folder, $secret := $secrets }}
     - {name: {{ $folder }}, secret: {secretName: {{ quote $secret }}}}
@@ -62,6 +78,19 @@ The store of the scheduled snapshots, as JSON for muster-etcd.backupPod.
 */}}
 {{- define "muster-etcd.store" -}}
 {{- with .Values.disasterRecovery }}{{ dict "url" .url "claim" .pvc.existingClaim "subPath" .pvc.subPath | toJson }}{{ end }}
+{{- end }}
+
+{{/*
+The data that startFromSnapshot names; empty for the cluster's own latest snapshot. Each snapshot records it, which shows a later
+restore that it was left in the values.
+*/}}
+{{- define "muster-etcd.pin" -}}
+{{- $start := .Values.startFromSnapshot }}
+{{- if not $start.enabled }}
+{{- else if $start.snapshotFilename }}{{ include "muster-etcd.text" $start.snapshotFilename | splitList " instead of " | first }}
+{{- else if and $start.latestOf (ne (toString $start.latestOf) (printf "%s/%s" .Release.Namespace (include "muster-etcd.name" .))) }}{{ $start.latestOf }}
+{{- else if $start.existingClaim }}{{ tpl $start.existingClaim . }}
+{{- end }}
 {{- end }}
 
 {{/*
@@ -80,7 +109,7 @@ The URL of a pod. Takes a list: the root context, the ordinal, and the port.
 {{- $old := print (include "muster-etcd.name" .) "-snapshotter" }}
 {{- if not (or $saving.enabled (and $start.enabled (not $start.existingClaim))) }}
 {{- else if not (or $store.url $store.claim) }}
-REFUSED: VALUES.{{ ternary "disasterRecovery" "startFromSnapshot" $saving.enabled }} needs a store that outlives the release, so this chart creates no PVC. Put a bucket into disasterRecovery.url, or name a PVC{{ if not $saving.enabled }} in startFromSnapshot.existingClaim{{ end }}. To keep that of Bitnami's chart, run `kubectl --namespace {{ .Release.Namespace }} annotate pvc {{ $old }} helm.sh/resource-policy=keep`, and set VALUES.disasterRecovery.pvc.existingClaim={{ $old }}
+REFUSED: VALUES.{{ ternary "disasterRecovery" "startFromSnapshot" $saving.enabled }} needs a store that outlives the release, so this chart creates no PVC. Put a bucket into disasterRecovery.url, or name a PVC{{ if not $saving.enabled }} in startFromSnapshot.existingClaim{{ end }}. It must hold one snapshot more than disasterRecovery.cronjob.snapshotHistoryLimit. To keep that of Bitnami's chart, run `kubectl --namespace {{ .Release.Namespace }} annotate pvc {{ $old }} helm.sh/resource-policy=keep`, and set VALUES.disasterRecovery.pvc.existingClaim={{ $old }}
 {{- else if and $store.url $store.claim }}
 REFUSED: VALUES.disasterRecovery has both a url and a PVC. To use the bucket, set VALUES.disasterRecovery.pvc.existingClaim=null
 {{- else if and $store.url (not (regexMatch "^(s3|gs|az)://[^/]" (toString $store.url))) }}
@@ -91,6 +120,9 @@ WARNING: VALUES.disasterRecovery has a store, but no snapshots are saved without
 {{- end }}
 {{- if and (or $start.snapshotFilename $start.latestOf $start.existingClaim) (not $start.enabled) }}
 WARNING: VALUES.startFromSnapshot names a snapshot, but a new cluster starts empty without startFromSnapshot.enabled.
+{{- end }}
+{{- if include "muster-etcd.pin" . }}
+WARNING: VALUES.startFromSnapshot names a fixed source. Once the cluster is ready, {{ if or $store.url $store.claim }}keep only enabled there, so that the next restore takes the latest snapshot{{ else }}remove startFromSnapshot, or a reinstall restores the same data again{{ end }}.{{ if $start.existingClaim }} Do so before you delete the PVC in existingClaim, or the restore Job of a later upgrade stays Pending.{{ end }}
 {{- end }}
 {{- /* A misspelled key would choose another snapshot or schedule. */}}
 {{- range $group, $known := dict "disasterRecovery" "url existingSecret image pvc cronjob" "startFromSnapshot" "existingClaim snapshotFilename latestOf" }}

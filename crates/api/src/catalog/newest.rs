@@ -6,7 +6,9 @@ use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use super::trace::{SLACK, Trace};
 use super::{Catalog, Point, Refusal, Scope, Timeline};
 use crate::protocol::backup_result::SavedSnapshot;
+use crate::protocol::snapshot_source::SnapshotSource;
 use crate::values::revision::RevisionScale;
+use crate::values::time;
 use crate::{HexId, Reason};
 
 impl Catalog {
@@ -34,6 +36,21 @@ impl Catalog {
              --until and --timeline). With the etcd chart, set startFromSnapshot.snapshotFilename to the key."
         );
         Err(Refusal::new(Reason::BackupAmbiguous, message))
+    }
+
+    /// The newest snapshot that a restore of `source` under this name would pass over, if its `pin` is left over from an earlier
+    /// restore: a restored cluster has been backed up with the same pin, or last with an unknown one.
+    #[must_use]
+    pub fn passed_over(&self, pin: &str, source: &SnapshotSource, now: Timestamp) -> Option<&SavedSnapshot> {
+        // The time of other data proves nothing: another cluster goes on saving, and a copied file looks new.
+        let folder = source.key.as_deref().and_then(|key| Some(key.rsplit_once('/')?.0));
+        let is_own = folder == Some(self.cluster.as_str()) && source.cluster_id.is_some();
+        let taken = source.taken_at.as_deref().filter(|_| is_own).and_then(time::parse);
+        let mut later = without_outdone(&self.traces(Scope::Name), false);
+        later.retain(|it| !it.began_empty() && Some(it.cluster_id) != source.cluster_id && Some(it.time) > taken);
+        let newest = newest_snapshot(&later, now)?.snapshot()?;
+        let mut snapshots = later.iter().filter_map(Trace::snapshot);
+        (newest.pin.is_none() || snapshots.any(|it| it.pin.as_deref() == Some(pin))).then_some(newest)
     }
 
     /// The last point that can be restored of a snapshot's cluster, if that is after the snapshot.
@@ -139,6 +156,13 @@ fn rival<'a, 'b>(traces: &'b [Trace<'a>], newest: &Trace<'_>) -> Option<(&'b Tra
     let is_unrelated = |it: &&Trace<'_>| newest.began_empty() || it.is_timeline() && it.first_time > newest.time;
     if let Some(other) = traces.iter().filter(with_data).rfind(is_unrelated) {
         return Some((other, "is from another cluster, from which the newest was not restored"));
+    }
+    // A restore drill runs beside the original, and has the higher revisions. A predecessor has stopped before its successor begins.
+    let ran_beside = |it: &&Trace<'_>| {
+        !it.is_timeline() && !it.is_doubtful() && it.time.duration_since(began) > SLACK && it.time <= newest.time
+    };
+    if let Some(other) = traces.iter().filter(with_data).rfind(ran_beside) {
+        return Some((other, "is from another cluster that ran at the same time"));
     }
     let alike = traces.iter().filter(|it| it.is_timeline() == newest.is_timeline());
     let own = alike.clone().filter(|it| it.writer() == newest.writer());

@@ -11,6 +11,9 @@ use crate::values::id::HexId;
 /// The kubelet's limit for a termination message, in bytes (`MaxContainerTerminationMessageLength`).
 pub const LONGEST_RESULT: usize = 4096;
 
+/// The [`SavedSnapshot::pin`] of a cluster that would start empty, or from its own newest backup.
+pub const NO_PIN: &str = "none";
+
 /// The outcome of a run of `muster-backup`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -67,6 +70,10 @@ pub struct SavedSnapshot {
     /// The UID of the EtcdCluster that it was taken from. A copy of a cluster has the same cluster ID, and another UID.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instance: Option<String>,
+    /// The data to restore that the cluster's values or manifest named when it was taken; [`NO_PIN`] if they named none. Absent if
+    /// that is unknown, as for an earlier release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pin: Option<String>,
     /// Seconds that it took.
     #[serde(default)]
     pub seconds: u64,
@@ -151,6 +158,7 @@ mod tests {
             schedule: Some("nightly".to_owned()),
             instance: None,
             seconds: 1,
+            pin: None,
             pruned: (0..pruned)
                 .map(|number| format!("prod/db/20260101T000000Z-{number}"))
                 .collect(),

@@ -147,6 +147,9 @@ pub const RENEW_AUTHORITY: &str = "etcd.etcd.io/renew-ca";
 /// Annotation of an EtcdCluster: the etcd version to which it may be upgraded without a prior backup.
 pub const UPGRADE_WITHOUT_BACKUP: &str = "etcd.etcd.io/upgrade-without-backup";
 
+/// Annotation of an EtcdCluster: the key of the newest snapshot, in place of which `spec.bootstrap.restore` may be restored again.
+pub const RESTORE_INSTEAD_OF: &str = "etcd.etcd.io/restore-instead-of";
+
 /// The longest cluster name whose pods and labels are valid: the label
 /// `controller-revision-hash` is the name plus eleven characters, of 63.
 pub const MAX_NAME_LENGTH: usize = 52;

@@ -7,7 +7,7 @@ use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::crd::logs::LogFormat;
-use muster_api::protocol::names::{CLIENT_PORT, Names, SNAPSHOT_PORT};
+use muster_api::protocol::names::{CLIENT_PORT, Names, RESTORE_INSTEAD_OF, SNAPSHOT_PORT};
 use muster_api::protocol::rollback::record::Request;
 use muster_api::protocol::workload::replicas;
 
@@ -33,6 +33,10 @@ pub(crate) struct Access {
     differing: Vec<String>,
     /// The UID of the EtcdCluster.
     pub(crate) instance: String,
+    /// The data that `spec.bootstrap.restore` names, unless that is the cluster's own newest.
+    pub(crate) pin: Option<String>,
+    /// The value of the annotation [`RESTORE_INSTEAD_OF`].
+    pub(crate) instead_of: Option<String>,
     /// Whether the cluster has bootstrapped.
     pub(crate) is_formed: bool,
     /// Whether Kubernetes refuses to create or to schedule the pods.
@@ -54,6 +58,7 @@ impl Access {
         let namespace = cluster.namespace().unwrap_or_default();
         let template = set.spec.as_ref().map(|spec| &spec.template);
         let reason = cluster.status.as_ref().and_then(|status| status.reason.as_deref());
+        let restore = cluster.spec.bootstrap.as_ref().and_then(|it| it.restore.as_ref());
         Self {
             seats: replicas(set),
             differing: cluster
@@ -62,6 +67,8 @@ impl Access {
                 .flat_map(|status| status.differing_seats())
                 .collect(),
             instance: cluster.uid().unwrap_or_default(),
+            pin: restore.and_then(|it| it.pin(&format!("{namespace}/{names}"))),
+            instead_of: cluster.annotations().get(RESTORE_INSTEAD_OF).cloned(),
             is_formed: cluster
                 .status
                 .as_ref()

@@ -11,6 +11,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use muster_api::crd::backup::store::{BackupRetention, BackupStore};
 use muster_api::crd::backup::{BackupJob, EtcdBackupSpec};
+use muster_api::protocol::backup_result::NO_PIN;
 use muster_api::protocol::names::{BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, Certificate, Names};
 
 use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
@@ -96,6 +97,7 @@ impl JobSettings<'_> {
             self.access.endpoints(),
             "--instance".to_owned(),
             self.access.instance.clone(),
+            format!("--pin={}", self.access.pin.as_deref().unwrap_or(NO_PIN)),
         ];
         for recipient in &spec.recipients {
             arguments.extend(["--recipient".to_owned(), recipient.clone()]);

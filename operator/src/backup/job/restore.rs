@@ -8,6 +8,7 @@ use muster_api::protocol::restore_point::PinnedPoint;
 use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::version::Version;
 
+use super::access::OWN_NAMESPACE;
 use super::build::{JobSettings, KEPT_SECONDS, RESOLVE, TRIAL_DIR, Work};
 use super::resources::Load;
 
@@ -57,7 +58,7 @@ impl JobSettings<'_> {
             ["--etcd-version".to_owned(), version, "--to".to_owned(), to]
         };
         let flag = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
-        let (task, load, arguments) = match step {
+        let (task, load, mut arguments) = match step {
             RestoreStep::Resolve { latest_of } => (RESOLVE, Load::Stream, flag("--latest-of", latest_of)),
             RestoreStep::ResolvePoint { latest_of, target } => {
                 let mut arguments = flag("--latest-of", latest_of);
@@ -89,6 +90,11 @@ impl JobSettings<'_> {
                 ("restore", Load::Stream, arguments)
             }
         };
+        if let Some(pin) = self.access.pin.as_ref().filter(|_| task != RESOLVE) {
+            let own = format!("--own-name={OWN_NAMESPACE}/{}", self.access.names);
+            arguments.extend([format!("--pin={pin}"), own]);
+            arguments.extend(self.access.instead_of.iter().map(|key| format!("--instead-of={key}")));
+        }
         let work = Work {
             task,
             arguments,

@@ -173,6 +173,7 @@ mod tests {
             doubtful: false,
             schedule: None,
             seconds: 1,
+            pin: None,
             pruned: vec!["prod/db/0-1".into()],
             instance: None,
         };

@@ -122,6 +122,20 @@ impl Restore {
         }
     }
 
+    /// Identifies the named data, whichever store has it. None for an uploaded file, and for the newest backup of the cluster `own`,
+    /// because neither gets old in a manifest.
+    #[must_use]
+    pub fn pin(&self, own: &str) -> Option<String> {
+        let Some(cluster) = &self.latest_of else {
+            return self.key.clone().or_else(|| self.backup_name.clone());
+        };
+        match (self.target().ok()?, &self.timeline) {
+            (None, _) | (Some(RestoreTarget::End), None) => (cluster != own).then(|| cluster.clone()),
+            (Some(target), None) => Some(format!("{cluster}@{target}")),
+            (Some(target), Some(timeline)) => Some(format!("{cluster}@{target}@{timeline}")),
+        }
+    }
+
     fn name(&self) -> String {
         if let Some(backup) = &self.backup_name {
             return format!("EtcdBackup {backup}");

@@ -315,3 +315,28 @@ fn a_failing_job_reports_its_error() {
     let message = "The cluster is waiting for its snapshot: The key is wrong. (StoreRefused)";
     assert_eq!(problem(&job).as_deref(), Some(message));
 }
+
+#[test]
+fn every_source_but_the_clusters_own_newest_data_is_checked_for_being_left_over() {
+    let end = json!({ "end": true });
+    for (of, until, timeline, pin) in [
+        ("ns/db", &Value::Null, None, None),
+        ("ns/db", &end, None, None),
+        ("ns/db", &end, Some("a"), Some("ns/db@end@a")),
+        ("ns/db", &json!({ "revision": 12 }), None, Some("ns/db@12")),
+        ("ns/other", &end, None, Some("ns/other")),
+    ] {
+        let restore = json!({ "store": { "url": "s3://b" }, "latestOf": of, "until": until, "timeline": timeline });
+        let mut case = Case::new(restore);
+        assert!(!case.arguments().contains("--pin"), "resolve has no such flag");
+        case.record
+            .data
+            .as_mut()
+            .unwrap()
+            .insert(key::RESOLVED.into(), "12@a".into());
+        assert_eq!(
+            case.arguments().split(' ').find_map(|it| it.strip_prefix("--pin=")),
+            pin
+        );
+    }
+}

@@ -296,3 +296,13 @@ fn a_rejected_job_fails_the_order_without_a_request() {
     assert_eq!((status.order.as_str(), status.phase), (ORDER, RollbackPhase::Failed));
     assert!(status.message.contains("quota exceeded") && plan.request.is_none() && plan.hint.is_none());
 }
+
+#[test]
+fn a_source_that_is_left_in_the_spec_does_not_stop_a_rollback() {
+    let mut case = ordered_case();
+    let plain = case.arguments();
+    let bootstrap = json!({ "restore": { "backupName": "once" } });
+    case.observed.cluster.spec.bootstrap = serde_json::from_value(bootstrap).unwrap();
+    assert_eq!(case.arguments(), plain);
+    assert!(!plain.contains("--own-name"), "{plain}");
+}
