@@ -53,6 +53,43 @@ impl<'d> Lookup<'d> {
         self.key(last, LEAF).map(|(key, _)| key)
     }
 
+    /// Visits the leaves in the order of their keys, each with its number of elements and its bytes. It reads no values.
+    /// `None` if the bucket is empty, or its pages do not form a tree.
+    ///
+    /// The file may be in use. Appending rewrites only the path to the last leaf, so that path is read first.
+    pub fn leaves(self, mut visit: impl FnMut(u64, u64)) -> Option<()> {
+        let mut unseen = self.file.metadata().ok()?.len() / self.page_size;
+        let (mut pages, mut last) = (vec![self.root], None);
+        while let Some(page) = pages.pop() {
+            let header = self.header(page)?;
+            let count = u64::from(u16_at(&header, 10).ok()?);
+            let element = |number: u64| self.header(page + number * HEADER as u64);
+            match u16_at(&header, 8).ok()? {
+                BRANCH => {
+                    unseen = unseen.checked_sub(count)?;
+                    for index in 0..count {
+                        let child = element(if last.is_none() { index + 1 } else { count - index })?;
+                        pages.push(u64_at(&child, 8).ok()?.checked_mul(self.page_size)?);
+                    }
+                }
+                LEAF if count == 0 => {}
+                LEAF => {
+                    let end = element(count)?;
+                    let field = |at| u32_at(&end, at).ok().map(u64::from);
+                    let bytes = count * HEADER as u64 + field(4)? + field(8)? + field(12)?;
+                    if last.is_some() {
+                        visit(count, bytes);
+                    } else {
+                        last = Some((count, bytes));
+                        pages.reverse();
+                    }
+                }
+                _ => return None,
+            }
+        }
+        last.map(|(count, bytes)| visit(count, bytes))
+    }
+
     /// The offset and the length of a key's value.
     fn find(self, key: &[u8]) -> Option<(u64, u32)> {
         let begins_before = |child| self.key(child, BRANCH).is_some_and(|(first, _)| *first <= *key);

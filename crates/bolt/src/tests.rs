@@ -66,6 +66,20 @@ fn what_is_written_is_read_at_any_page_size() {
 }
 
 #[test]
+fn an_amended_file_has_the_new_buckets_and_keeps_the_others() {
+    for seed in 0..16 {
+        let mut random = StdRng::seed_from_u64(seed);
+        let [mut buckets, new] = [[1, 3, 4], [2, 3, 5]]
+            .map(|names| Buckets::from(names.map(|name| (vec![name], random_bucket(&mut random, 0)))));
+        let file = NamedTempFile::new().unwrap();
+        fs::write(&file, [database(&buckets, 512 << (seed % 8)), vec![1; 32]].concat()).unwrap();
+        amend(file.as_file(), &new).unwrap();
+        buckets.extend(new);
+        assert!(read(&fs::read(&file).unwrap()).unwrap() == buckets, "seed {seed}");
+    }
+}
+
+#[test]
 fn a_lookup_finds_every_key_and_the_last_one_at_any_depth() {
     for count in [0, 1, 30, 1000] {
         let mut buckets = uniform(count, 100);
@@ -142,4 +156,18 @@ fn damage_to_any_byte_gives_buckets_or_the_error_corrupt() {
         }
     }
     assert!(refused > 300, "{refused}");
+}
+
+#[test]
+fn the_leaves_are_measured_in_the_order_of_their_keys() {
+    let mut bucket = Bucket::default();
+    (0..2_000_u32).for_each(|key| bucket.put(&key.to_be_bytes(), vec![9; key as usize]));
+    let file = open(&database(&[(b"b".to_vec(), bucket)].into(), 512)).unwrap();
+    let mut first = 0;
+    let visited = file.lookup(b"b").unwrap().leaves(|count, bytes| {
+        let elements: u64 = (first..first + count).map(|value| 16 + 4 + value).sum();
+        assert_eq!(bytes, 16 + elements, "from key {first}");
+        first += count;
+    });
+    assert_eq!((visited, first), (Some(()), 2_000));
 }
