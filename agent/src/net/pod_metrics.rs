@@ -99,6 +99,11 @@ impl MetricsPage {
         }
     }
 
+    /// The bytes of etcd's heap: its Raft log, its index, and garbage of up to 2 min.
+    pub(crate) fn heap(&self) -> u64 {
+        self.count("go_memstats_heap_alloc_bytes", "")
+    }
+
     /// The number of live keys.
     pub(crate) fn keys(&self) -> u64 {
         self.count("etcd_debugging_mvcc_keys_total", "")

@@ -1,8 +1,9 @@
-//! Reads the storage version, size and revision directly from a database file.
+//! Reads the storage version, sizes and revision directly from a database file.
 //!
 //! etcd 3.5 is unaware of later formats, and its `etcdutl` accepts them silently. Since 3.6, the bucket `meta` has the
 //! key `storageVersion` (etcd `server/storage/schema`).
 
+use std::collections::VecDeque;
 use std::path::Path;
 
 use muster_api::reasons::cure::Cure;
@@ -78,6 +79,21 @@ pub(crate) fn revisions(file: &Path) -> Option<LastRevisions> {
     })
 }
 
+/// The most bytes that `records` consecutive revisions take in `file`, which etcd may be using. `None` if it is unreadable,
+/// which a concurrent compaction can cause.
+pub(crate) fn largest_run(file: &Path, records: u64) -> Option<u64> {
+    let (mut run, mut count, mut bytes, mut most) = (VecDeque::new(), 0, 0, 0);
+    Database::open(file).ok()?.lookup(b"key")?.leaves(|elements, size| {
+        run.push_back((elements, size));
+        (count, bytes) = (count + elements, bytes + size);
+        most = bytes.max(most);
+        while let Some((elements, size)) = run.pop_front_if(|(first, _)| count - *first >= records) {
+            (count, bytes) = (count - elements, bytes - size);
+        }
+    })?;
+    Some(most)
+}
+
 fn storage_version(file: &Path) -> Option<MinorVersion> {
     let version = Database::open(file).ok()?.lookup(b"meta")?.get(b"storageVersion")?;
     MinorVersion::of(str::from_utf8(&version).ok()?)
@@ -103,12 +119,25 @@ mod tests {
     }
 
     #[test]
+    fn large_values_count_together_only_if_they_are_close() {
+        for (distance, together) in [(1, 10), (400, 3), (1_200, 1)] {
+            let (file, mut bucket) = (tempfile::NamedTempFile::new().unwrap(), muster_bolt::Bucket::default());
+            (0..13_000_u32).for_each(|key| bucket.put(&key.to_be_bytes(), vec![1; 30]));
+            (1..=10_u32).for_each(|key| bucket.put(&(key * distance).to_be_bytes(), vec![1; 100_000]));
+            let bytes = muster_bolt::to_bytes(&[(b"key".to_vec(), bucket)].into(), 4096).unwrap();
+            std::fs::write(&file, bytes).unwrap();
+            assert_eq!(largest_run(file.path(), 1_000).unwrap() / 100_000, together);
+        }
+    }
+
+    #[test]
     fn no_database_file_causes_a_panic_or_hang() {
         let file = tempfile::NamedTempFile::new().unwrap();
         muster_test_corpus::feed("database", |bytes| {
             std::fs::write(file.path(), bytes).unwrap();
             storage_version(file.path());
             revisions(file.path());
+            largest_run(file.path(), 2);
             _ = check_quota(file.path(), 1);
             Ok(())
         });

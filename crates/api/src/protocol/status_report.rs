@@ -137,8 +137,14 @@ pub struct RoomReport {
     pub shortage: Option<String>,
     /// True if the log would not fit once it has as many entries of the recent size as etcd keeps.
     pub log_is_too_long: bool,
-    /// The memory that a defragmentation may take.
+    /// An estimate of the memory that a defragmentation may take, if either agent does not know `memory_bytes`.
     pub spare_memory_bytes: Option<u64>,
+    /// The memory limit of etcd's cgroup, or the node's memory; absent with an agent of an earlier release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub memory_bytes: Option<u64>,
+    /// True if etcd exited during a defragmentation, and nothing has changed since.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub defragmentation_was_fatal: bool,
 }
 
 /// What an agent has measured of its member's WAL fsyncs.

@@ -41,8 +41,8 @@ pub(super) struct Details {
     pub(super) compaction: LastCompaction,
     /// The number of revisions that compactions have removed since etcd started.
     pub(super) removed: u64,
-    /// The number of live keys.
-    pub(super) keys: u64,
+    /// The bytes of etcd's heap.
+    pub(super) heap: u64,
     pub(super) room: RoomReport,
 }
 
@@ -116,7 +116,7 @@ async fn details(ctx: &Context, url: &str, identity: Identity) -> anyhow::Result
         sends: etcd.snapshots(),
         compaction: etcd.last_compaction(),
         removed: etcd.removed_revisions(),
-        keys: etcd.keys(),
+        heap: etcd.heap(),
         room: report
             .context("has an agent that sends no report")?
             .room

@@ -7,61 +7,53 @@ use super::compaction::plan::Finding;
 use super::defrag::step::DefragStep;
 use crate::wording::name_of;
 
-/// What the leader's agent knows.
-#[derive(Debug, Clone)]
-pub(super) struct State<'a> {
-    pub(super) finding: Finding,
-    /// `None` if defragmentation is manual.
-    pub(super) defrag: Option<DefragStep>,
-    /// Why a member's Raft log cannot take more writes, with the remedy.
-    pub(super) shortage: Option<&'a str>,
-}
-
-impl State<'_> {
-    /// The message about the cluster `name`, which includes its namespace flag.
-    pub(super) fn message(&self, name: &str) -> String {
-        let usage = format!("`kubectl muster usage {name}`");
-        let defrag = format!("`kubectl muster defrag {name}`");
-        let quota = name_of(Setting::Quota);
-        let live = format!(
-            "Find the keys with {usage} and delete some, or raise {quota}. Deleted keys count as live data \
-             until the next compaction."
-        );
-        let early = "History is compacted early to stay within the space quota.";
-        let writers = format!("To keep more, find the writers with {usage}, or raise {quota}.");
-        match (self.finding, &self.defrag, self.shortage) {
-            (Finding::Full, ..) => "The leader's agent is compacting the history.".to_owned(),
-            (Finding::FullWithoutHistory, Some(DefragStep::Futile), shortage) => {
-                let also = shortage.map(|it| format!(" With more writes, {it}.")).unwrap_or_default();
-                format!("The history is compacted, so live data fills the database. {live}{also}")
-            }
-            (Finding::FullWithoutHistory, Some(DefragStep::Wait(why)), _) => {
-                format!("The history is compacted, but {why}.")
-            }
-            (Finding::FullWithoutHistory, Some(_), None) => {
-                "The history is compacted. If the live data fits, the agents defragment the members and clear the alarm.".to_owned()
-            }
-            (Finding::FullWithoutHistory, None, None) => format!(
-                "The history is compacted, but defragmentation is manual: run {defrag}. If the database is still full \
-                 then, live data fills it. {live}"
-            ),
-            (_, _, Some(shortage)) => {
-                format!("The agents have stopped making room, so that the quota limits the writes: {shortage}.")
-            }
-            (Finding::NoRoom, ..) => String::new(),
-            (Finding::Shortened, ..) => format!("{early} At least 5 minutes are kept. {writers}"),
-            (Finding::BelowMinimum, ..) => format!(
-                "{early} Less than 5 minutes may be left, so slow watchers and paginated lists may have to restart. {writers}"
-            ),
-            (Finding::LiveData, ..) => {
-                format!("Live data takes more than half of the space quota, and compaction cannot free it. {live}")
-            }
-            (Finding::LittleFreed, ..) => {
-                format!("The last compaction freed little. Live data is the likely cause. {live}")
-            }
-            (Finding::FreeSpace, ..) => {
-                format!("Much of the database file is free space, which etcd reuses. Reclaim it with {defrag}.")
-            }
+/// The message about the cluster `name`, which includes its namespace flag. `defrag` is `None` if defragmentation is manual,
+/// and `shortage` says why a member's Raft log cannot take more writes.
+pub(super) fn explain(finding: Finding, defrag: Option<&DefragStep>, shortage: Option<&str>, name: &str) -> String {
+    let usage = format!("`kubectl muster usage {name}`");
+    let command = format!("`kubectl muster defrag {name}`");
+    let quota = name_of(Setting::Quota);
+    let live = format!(
+        "Find the keys with {usage} and delete some, or raise {quota}. Deleted keys count as live data \
+         until the next compaction."
+    );
+    let early = "History is compacted early to stay within the space quota.";
+    let writers = format!("To keep more, find the writers with {usage}, or raise {quota}.");
+    match (finding, defrag, shortage) {
+        (Finding::Full, ..) => "The leader's agent is compacting the history.".to_owned(),
+        (Finding::FullWithoutHistory, Some(DefragStep::Futile), shortage) => {
+            let also = shortage.map(|it| format!(" Also, {it}.")).unwrap_or_default();
+            format!("The history is compacted, so live data fills the database. {live}{also}")
+        }
+        (Finding::FullWithoutHistory, Some(DefragStep::Wait(why)), _) => {
+            format!("The history is compacted, but {why}.")
+        }
+        (Finding::FullWithoutHistory, Some(_), None) => {
+            "The history is compacted. If the live data fits, the agents defragment the members and clear the alarm."
+                .to_owned()
+        }
+        (Finding::FullWithoutHistory, None, None) => format!(
+            "The history is compacted, but defragmentation is manual: run {command}. If the database is still full \
+             then, live data fills it. {live}"
+        ),
+        (_, _, Some(shortage)) => {
+            format!("The agents have stopped making room, so that the quota limits the writes: {shortage}.")
+        }
+        (Finding::NoRoom, ..) => String::new(),
+        (Finding::Shortened, ..) => format!("{early} At least 5 minutes are kept. {writers}"),
+        (Finding::BelowMinimum, ..) => format!(
+            "{early} Less than 5 minutes may be left, so slow watchers and paginated lists may have to restart. {writers}"
+        ),
+        (Finding::LiveData, ..) => {
+            format!(
+                "Compaction has left more than half of the space quota in use. Live data is the likely cause. {live}"
+            )
+        }
+        (Finding::LittleFreed, ..) => {
+            format!("The last compaction freed little. Live data is the likely cause. {live}")
+        }
+        (Finding::FreeSpace, ..) => {
+            format!("Much of the database file is free space, which etcd reuses. Reclaim it with {command}.")
         }
     }
 }

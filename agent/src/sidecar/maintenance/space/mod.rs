@@ -25,9 +25,8 @@ use muster_membership::Time;
 use self::compaction::Compaction;
 use self::compaction::plan::Finding;
 use self::defrag::Defrag;
-use self::message::State;
-use self::quota_alarm::QuotaAlarm;
 use self::room::Room;
+use super::task::Task;
 use crate::kubernetes::events::SeatEvent;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
@@ -39,7 +38,11 @@ pub(crate) struct Space {
     room: Room,
     compaction: Compaction,
     defrag: Defrag,
-    quota_alarm: QuotaAlarm,
+    /// Whether there is an alarm that this agent may disarm.
+    quota_alarm: Task<bool>,
+    /// The etcd options, which hold the quota if etcd does not report it.
+    options: Vec<String>,
+    nearly_full: bool,
     /// Whether the local member leads a cluster whose database is full.
     leads_full: bool,
 }
@@ -50,24 +53,33 @@ impl Space {
     /// # Errors
     /// The etcd options cannot be parsed.
     pub(super) fn start(ctx: &Arc<Context>) -> anyhow::Result<Self> {
+        let options = ctx.config.options()?;
         Ok(Self {
             ctx: ctx.clone(),
-            room: Room::new(ctx)?,
-            compaction: Compaction::start(ctx)?,
-            defrag: Defrag::start(ctx)?,
-            quota_alarm: QuotaAlarm::start(ctx)?,
+            room: Room::new(ctx, options.clone()),
+            compaction: Compaction::start(ctx, &options),
+            defrag: Defrag::start(ctx, options.clone()),
+            quota_alarm: Task::spawn(|full| quota_alarm::disarm(ctx.clone(), options.clone(), full)),
+            options,
+            nearly_full: false,
             leads_full: false,
         })
     }
 
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
+        let usage = view.usage.with_options(&self.options);
+        let view = &MemberView { usage, ..*view };
+        self.nearly_full = usage.is_nearly_full(self.nearly_full);
         let comes_first = self.comes_first(view);
         self.leads_full = view.leads && view.usage.full;
         self.room.update(view);
         self.compaction.update(view, self.shortage().is_some());
-        self.defrag
-            .update(view, comes_first, self.compaction.finding() == Some(Finding::Full));
-        self.quota_alarm.update(view, comes_first.is_some());
+        self.defrag.update(
+            view,
+            comes_first,
+            self.compaction.outcome().finding == Some(Finding::Full),
+        );
+        self.quota_alarm.set(self.leads_full && comes_first.is_none());
     }
 
     /// What takes priority even over a full database. etcd 3.5 would lift `CORRUPT` together with `NOSPACE`, the quota
@@ -95,27 +107,21 @@ impl Space {
 
     /// Whether the local database is close to its quota.
     pub(crate) fn database_is_nearly_full(&self) -> bool {
-        self.quota_alarm.is_nearly_full()
+        self.nearly_full
     }
 
     /// Explains what fills the database, or that its history is shortened; empty if there is nothing to report.
     pub(crate) fn database_message(&self) -> String {
-        if let Some(failure) = self.compaction.failure() {
+        let outcome = self.compaction.outcome();
+        if let Some(failure) = &outcome.failure {
             return format!(
                 "The leader's agent cannot compact the history ({failure}). Run `etcdctl compact` as root."
             );
         }
-        let (config, others) = (&self.ctx.config, self.compaction.shortage());
-        let (defrag, shortage) = (self.defrag.step(), self.shortage().or(others.as_deref()));
-        match self.compaction.finding() {
-            Some(finding) => {
-                let state = State {
-                    finding,
-                    defrag,
-                    shortage,
-                };
-                state.message(&format!("{} -n {}", config.cluster, config.namespace))
-            }
+        let name = format!("{} -n {}", self.ctx.config.cluster, self.ctx.config.namespace);
+        let (defrag, shortage) = (self.defrag.step(), self.shortage().or(outcome.shortage.as_deref()));
+        match outcome.finding {
+            Some(finding) => message::explain(finding, defrag.as_ref(), shortage, &name),
             None if self.leads_full => message::without_compaction(defrag.as_ref(), shortage),
             None => String::new(),
         }

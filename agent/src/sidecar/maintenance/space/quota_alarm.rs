@@ -12,47 +12,9 @@ use tokio::time::sleep;
 
 use super::members::{self, Member, quorum};
 use crate::sidecar::context::Context;
-use crate::sidecar::maintenance::task::Task;
-use crate::sidecar::member::MemberView;
 
 /// The interval between checks.
 pub(super) const INTERVAL: Duration = Duration::from_secs(2);
-
-/// Tracks how full the local database is, and disarms `NOSPACE` once the members have space.
-#[derive(Debug)]
-pub(super) struct QuotaAlarm {
-    /// The etcd options, which hold the quota if etcd does not report it.
-    options: Vec<String>,
-    nearly_full: bool,
-    /// Whether there is an alarm that this agent may disarm.
-    task: Task<bool>,
-}
-
-impl QuotaAlarm {
-    /// Starts the task.
-    ///
-    /// # Errors
-    /// The etcd options cannot be parsed.
-    pub(super) fn start(ctx: &Arc<Context>) -> anyhow::Result<Self> {
-        let options = ctx.config.options()?;
-        Ok(Self {
-            task: Task::spawn(|full| disarm(ctx.clone(), options.clone(), full)),
-            options,
-            nearly_full: false,
-        })
-    }
-
-    /// Tracks the database size, and activates the task in the leader's agent unless something else comes first.
-    pub(super) fn update(&mut self, view: &MemberView<'_>, yields: bool) {
-        self.nearly_full = view.usage.with_options(&self.options).is_nearly_full(self.nearly_full);
-        self.task.set(view.usage.full && view.leads && !yields);
-    }
-
-    /// Whether the local database is close to its quota.
-    pub(super) fn is_nearly_full(&self) -> bool {
-        self.nearly_full
-    }
-}
 
 /// Whether a quorum follows `leader`, and every member that does has space. One that is down may be full. It raises the
 /// alarm again when it returns.
@@ -61,7 +23,8 @@ pub(super) fn may_disarm(leader: MemberId, members: &[Member]) -> bool {
     quorum(leader, members).is_some() && following.all(|member| member.usage().has_headroom())
 }
 
-async fn disarm(ctx: Arc<Context>, options: Vec<String>, mut full: watch::Receiver<bool>) {
+/// Disarms the alarm while `full` is set, once the members have space.
+pub(super) async fn disarm(ctx: Arc<Context>, options: Vec<String>, mut full: watch::Receiver<bool>) {
     while full.wait_for(|full| *full).await.is_ok() {
         match members::read(&ctx, &options).await {
             Ok((own, members)) if may_disarm(own.member, &members) && *full.borrow() => {

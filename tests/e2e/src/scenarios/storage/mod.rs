@@ -11,6 +11,7 @@ mod inconsistent_data;
 mod lost_volumes;
 mod pvc_retention;
 mod quota_and_defragmentation;
+mod uneven_values;
 mod volume_resize;
 
 use crate::scenario::Scenario;
@@ -23,6 +24,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     quota_and_defragmentation::SCENARIOS,
     early_compaction::SCENARIOS,
     full_database::SCENARIOS,
+    uneven_values::SCENARIOS,
     inconsistent_data::SCENARIOS,
     data_protection::SCENARIOS,
     deleted_pvc::SCENARIOS,

@@ -13,7 +13,7 @@ const MOST_SPANS: usize = 256;
 /// The period over which the write rate is averaged.
 const RATE_PERIOD: Duration = Duration::from_secs(10);
 
-/// Consecutive revisions.
+/// Consecutive revisions. Any one of them may take all the bytes, so a span counts in full until all of it is compacted.
 #[derive(Debug, Clone, Copy)]
 struct Span {
     /// The last of them.
@@ -72,12 +72,8 @@ impl History {
         let bytes = if usage.used < self.peak - self.peak / 100 {
             // A compaction hides what was written meanwhile. The size of the writes may have changed, so their rate is the limit.
             self.peak = usage.used;
-            let most = self
-                .recent
-                .iter()
-                .map(|(_, bytes)| *bytes)
-                .max()
-                .zip(self.recent.back());
+            let largest = self.recent.iter().map(|(_, bytes)| *bytes).max();
+            let most = largest.zip(self.recent.back());
             let most = most.map_or(u64::MAX, |(bytes, (at, _))| bytes * now.since(*at).as_secs().max(1));
             (revisions.saturating_mul(self.bytes_per_revision))
                 .min(most)
@@ -110,16 +106,11 @@ impl History {
 
     /// Records that etcd has compacted up to `revision`, whichever client requested it.
     pub(super) fn compact(&mut self, revision: u64) {
-        while let Some(span) = self.spans.front_mut().filter(|_| self.compacted < revision) {
+        while let Some(span) = self.spans.front().filter(|_| self.compacted < revision) {
             self.oldest = span.seen;
-            if span.revision > revision {
-                span.bytes = share(span.bytes, span.revision - revision, span.revision - self.compacted);
-                break;
-            }
-            self.compacted = span.revision;
-            self.spans.pop_front();
+            self.compacted = span.revision.min(revision);
+            self.spans.pop_front_if(|span| span.revision <= revision);
         }
-        self.compacted = self.compacted.max(revision.min(self.revision));
     }
 
     /// The revision of the last known compaction.
@@ -143,17 +134,13 @@ impl History {
         older.map(|span| span.bytes).sum()
     }
 
-    /// The revision up to which the oldest revisions take `bytes`.
+    /// The end of the oldest spans that take `bytes`.
     pub(super) fn revision_after(&self, mut bytes: u64) -> u64 {
-        let mut start = self.compacted;
-        for span in &self.spans {
-            let revisions = span.revision.saturating_sub(start);
-            if bytes <= span.bytes {
-                return start + share(revisions, bytes, span.bytes).max(1).min(revisions);
-            }
-            (bytes, start) = (bytes - span.bytes, span.revision);
-        }
-        start
+        let last = self.spans.iter().find(|span| {
+            bytes = bytes.saturating_sub(span.bytes);
+            bytes == 0
+        });
+        last.map_or(self.revision, |span| span.revision)
     }
 
     /// A lower bound on the age of the oldest revision.
@@ -164,15 +151,9 @@ impl History {
     /// The bytes that would be written within `period` at the recent rate.
     pub(super) fn growth(&self, period: Duration, now: Time) -> u64 {
         let known = now.since(self.started).clamp(Duration::from_secs(1), RATE_PERIOD);
-        let bytes = self.recent.iter().map(|(_, bytes)| bytes).sum();
-        share(bytes, period.as_secs(), known.as_secs())
+        let bytes: u64 = self.recent.iter().map(|(_, bytes)| bytes).sum();
+        bytes.saturating_mul(period.as_secs()) / known.as_secs()
     }
-}
-
-/// `amount * part / whole`, without overflow.
-fn share(amount: u64, part: u64, whole: u64) -> u64 {
-    let exact = u128::from(amount) * u128::from(part) / u128::from(whole.max(1));
-    u64::try_from(exact).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

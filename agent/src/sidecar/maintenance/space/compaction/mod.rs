@@ -52,37 +52,33 @@ struct Sample {
 
 /// What the leader's agent has to report.
 #[derive(Debug, Default)]
-struct Outcome {
-    finding: Option<Finding>,
+pub(super) struct Outcome {
+    pub(super) finding: Option<Finding>,
     last: Option<Compacted>,
     /// Why the compaction that is due has failed.
-    failure: Option<Failure>,
+    pub(super) failure: Option<Failure>,
     /// Why another member's Raft log cannot take more writes.
-    shortage: Option<String>,
+    pub(super) shortage: Option<String>,
 }
 
 /// Keeps the history within the quota.
 #[derive(Debug)]
 pub(super) struct Compaction {
     ctx: Arc<Context>,
-    options: Vec<String>,
+    has_default_compaction: bool,
     outcome: watch::Receiver<Outcome>,
     task: Task<Option<Sample>>,
 }
 
 impl Compaction {
-    /// Starts the task.
-    ///
-    /// # Errors
-    /// The etcd options cannot be parsed.
-    pub(super) fn start(ctx: &Arc<Context>) -> anyhow::Result<Self> {
+    pub(super) fn start(ctx: &Arc<Context>, options: &[String]) -> Self {
         let (sender, outcome) = watch::channel(Outcome::default());
-        Ok(Self {
-            options: ctx.config.options()?,
+        Self {
+            has_default_compaction: has_default_compaction(options),
             task: Task::spawn(|samples| work(ctx.clone(), samples, sender)),
             ctx: ctx.clone(),
             outcome,
-        })
+        }
     }
 
     /// Passes on the local member's Status.
@@ -90,40 +86,24 @@ impl Compaction {
     /// The agent does not compact during a migration, because the old cluster may keep its history on purpose, or while
     /// `CORRUPT` is raised, because etcd refuses.
     pub(super) fn update(&self, view: &MemberView<'_>, no_room: bool) {
-        let is_on = (self.ctx.workload.early_compaction()).is_on(has_default_compaction(&self.options));
+        let is_on = (self.ctx.workload.early_compaction()).is_on(self.has_default_compaction);
         let migrates = view.migrates() || !self.ctx.etcd.elsewhere().is_empty();
         self.task.set(view.observed.local.fresh(view.now).map(|status| Sample {
             identity: status.identity,
-            usage: view.usage.with_options(&self.options),
+            usage: view.usage,
             now: view.now,
             acts: view.leads && is_on && !migrates && !view.usage.corrupt,
             no_room,
         }));
     }
 
-    /// The finding to report, in the leader's agent.
-    pub(super) fn finding(&self) -> Option<Finding> {
-        self.outcome.borrow().finding
-    }
-
-    /// Why the compaction that is due has failed.
-    pub(super) fn failure(&self) -> Option<String> {
-        self.outcome.borrow().failure.as_ref().map(Failure::to_string)
-    }
-
-    /// Another member's shortage, if it blocks a compaction.
-    pub(super) fn shortage(&self) -> Option<String> {
-        self.outcome.borrow().shortage.clone()
+    pub(super) fn outcome(&self) -> watch::Ref<'_, Outcome> {
+        self.outcome.borrow()
     }
 
     /// The Event for a compaction that has just finished. The caller deduplicates it.
     pub(super) fn event(&self, now: Time) -> Option<SeatEvent> {
-        let kept = self
-            .outcome
-            .borrow()
-            .last
-            .filter(|last| now.since(last.at) < EVENT_WINDOW)?
-            .kept;
+        let Compacted { kept, .. } = self.outcome().last.filter(|last| now.since(last.at) < EVENT_WINDOW)?;
         Some(history_shortened(self.ctx.seat, kept, kept < MINIMUM))
     }
 }
@@ -176,14 +156,8 @@ async fn compact(ctx: &Context, compactor: &mut Compactor, revision: u64) -> Res
 async fn survey(ctx: &Context, own: Identity, known: &mut Shortages) -> (Survey, Option<String>) {
     let read = async |url: &str| MetricsPage::read(url, METRICS_PORT, METRICS_TIMEOUT).await.ok();
     let shortage = async |other: &ListedMember| {
-        let report = report_of(
-            &ctx.config,
-            &other.url,
-            Identity {
-                member: other.id,
-                ..own
-            },
-        );
+        let (member, cluster) = (other.id, own.cluster);
+        let report = report_of(&ctx.config, &other.url, Identity { member, cluster });
         let report = timeout(METRICS_TIMEOUT, report).await.ok()?.ok()?;
         Some((other.id, report.room.and_then(|room| room.shortage)))
     };

@@ -4,7 +4,7 @@
 //! quota if the bytes in use do not exceed 55% for long. The rest is for the time in which a snapshot keeps pages from
 //! being reused.
 //!
-//! A compaction frees the oldest revisions, and no more than a tenth of the quota beyond what is needed. It leaves the
+//! A compaction frees the oldest revisions, and about a tenth of the quota beyond what is needed. It leaves the
 //! last five minutes, unless the writes would soon stop; see [`LEVELS`]. After one that freed little, compactions are
 //! few and large, and during a bulk load those five minutes are compacted only at the last moment.
 
@@ -83,7 +83,7 @@ pub(crate) enum Finding {
     BelowMinimum,
     /// A compaction is due, and held by [`Survey::no_room`].
     NoRoom,
-    /// Live data alone exceeds the share at which history is compacted.
+    /// What the compactions have left exceeds the share at which history is compacted.
     LiveData,
     /// The database is nearly full, and the last compaction freed little. Only a later one can prove that it is live data.
     LittleFreed,
@@ -268,14 +268,14 @@ impl Compactor {
         if live >= usage.share(HELD_AT) && self.unsettled == 0 {
             return Some(Finding::LiveData);
         }
-        if self.gain.poor > 0 && usage.used >= usage.share(HELD_AT + 2 * STEP) {
+        let recent = self.last.filter(|last| self.now.since(last.at) < REPORTED);
+        if recent.is_some() && self.gain.poor > 0 && usage.used >= usage.share(HELD_AT + 2 * STEP) {
             return Some(Finding::LittleFreed);
         }
         if usage.is_nearly_full(false) && usage.used < usage.share(HELD_AT + STEP) {
             return Some(Finding::FreeSpace);
         }
-        self.last.filter(|last| self.now.since(last.at) < REPORTED)?;
-        Some(match self.history.age(self.now) < MINIMUM {
+        recent.map(|_| match self.history.age(self.now) < MINIMUM {
             true => Finding::BelowMinimum,
             false => Finding::Shortened,
         })

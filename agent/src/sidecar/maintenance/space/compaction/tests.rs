@@ -11,7 +11,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::super::defrag::step::DefragStep;
-use super::super::message::State;
+use super::super::message::explain;
 use super::plan::{Compactor, Finding, MINIMUM, Survey};
 use crate::etcd::DatabaseUsage;
 
@@ -180,8 +180,8 @@ fn the_reported_age_of_a_long_history_is_close_to_the_true_one() {
     let mut world = World::with_live(0);
     world.run("overwrites of 0.1 MB/s", 5_600, overwrites(100_000));
     let reported = world.compactor.unwrap().last().unwrap().kept.as_secs();
-    assert_eq!(world.cuts, [4_500]);
-    assert!((4_300..=4_500).contains(&reported), "{reported}");
+    assert_eq!(world.cuts, [4_491]);
+    assert!((4_300..=4_491).contains(&reported), "{reported}");
 }
 
 #[test]
@@ -222,7 +222,7 @@ fn live_data_is_reported_before_the_quota_and_the_minimum_is_kept() {
 }
 
 #[test]
-fn a_new_agent_keeps_part_of_the_history_that_it_has_not_seen() {
+fn a_new_agent_keeps_the_history_that_it_has_not_seen_for_the_minimum() {
     let load = overwrites(100_000);
     World::with_live(100 * MB)
         .unattended(6_000, load)
@@ -262,15 +262,8 @@ fn each_finding_names_the_next_step() {
         (Finding::FullWithoutHistory, None, None),
         (Finding::FullWithoutHistory, None, Some("SHORTAGE")),
     ];
-    let lines = cases.map(|(finding, defrag, shortage)| {
-        State {
-            finding,
-            defrag,
-            shortage,
-        }
-        .message("db -n prod")
-            + "\n"
-    });
+    let lines =
+        cases.map(|(finding, defrag, shortage)| explain(finding, defrag.as_ref(), shortage, "db -n prod") + "\n");
     golden("messages", &lines.concat());
 }
 

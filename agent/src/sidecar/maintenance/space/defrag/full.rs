@@ -79,7 +79,7 @@ impl Attempts {
             if !is_safe || !self.may_hide(leader, live - usage.headroom_limit()) {
                 return Err(DefragStep::Futile);
             }
-            return ensure_ready(first, live, leader).map(|()| first);
+            return ensure_ready(scene, first, live, leader).map(|()| first);
         }
         let is_new = |it: &&Member| (self.futile.get(&it.id)).is_none_or(|used| usage.used + usage.share(1) < *used);
         let next = due.iter().copied().find(is_new).ok_or(DefragStep::Futile)?;
@@ -88,9 +88,10 @@ impl Attempts {
             if let Some(shortage) = rooms.filter_map(|room| room.shortage.as_ref()).next() {
                 return Err(waits(next, shortage));
             }
-            due.iter().try_for_each(|member| ensure_ready(member, live, leader))?;
+            due.iter()
+                .try_for_each(|member| ensure_ready(scene, member, live, leader))?;
         }
-        ensure_ready(next, live, leader).map(|()| next)
+        ensure_ready(scene, next, live, leader).map(|()| next)
     }
 
     /// etcd counts the pages that a compaction has freed at its next commit, and a refused write commits nothing.
@@ -122,10 +123,10 @@ fn no_quorum(members: &[Member]) -> String {
 }
 
 /// Checks that the member has compacted like the leader, and has the disk space and the memory for a copy.
-fn ensure_ready(member: &Member, live: u64, leader: &Details) -> Result<(), DefragStep> {
+fn ensure_ready(scene: &Scene<'_>, member: &Member, live: u64, leader: &Details) -> Result<(), DefragStep> {
     let details = details(member, member)?;
     if details.compaction.running || details.compaction.revision < leader.compaction.revision {
         return Err(waits(member, "it is still compacting"));
     }
-    ensure_copy(member, live, WAL_FILE)
+    ensure_copy(scene, member, live, WAL_FILE)
 }

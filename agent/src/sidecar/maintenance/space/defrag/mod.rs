@@ -32,16 +32,18 @@ use muster_api::crd::defragmentation::DefragmentationMode;
 use muster_api::crd::window::MaintenanceWindow;
 use muster_membership::Workload;
 use tokio::sync::watch;
+use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
 use self::plan::{Defragmenter, INITIAL_DELAY};
-use self::step::{Activity, DefragStep, INTERVAL, Scene};
+use self::step::{Activity, BATCH, DefragStep, INTERVAL, Scene};
 use super::members::{self, Member, RESPONSE_TIMEOUT};
 use crate::etcd::{DatabaseUsage, Failure};
 use crate::sidecar::context::Context;
 use crate::sidecar::maintenance::followers::Followers;
 use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
+use crate::volume::database::largest_run;
 
 // The checks make four requests in sequence.
 const _: () = assert!(4 * RESPONSE_TIMEOUT.as_secs() < INITIAL_DELAY.as_secs() / 2);
@@ -59,12 +61,7 @@ pub(super) struct Defrag {
 }
 
 impl Defrag {
-    /// Starts the task.
-    ///
-    /// # Errors
-    /// The etcd options cannot be parsed.
-    pub(super) fn start(ctx: &Arc<Context>) -> anyhow::Result<Self> {
-        let options = ctx.config.options()?;
+    pub(super) fn start(ctx: &Arc<Context>, options: Vec<String>) -> Self {
         let (sender, step) = watch::channel(DefragStep::Idle);
         let worker = |input| DefragWorker {
             ctx: ctx.clone(),
@@ -72,12 +69,13 @@ impl Defrag {
             input,
             step: sender,
             plan: Defragmenter::default(),
+            measured: None,
         };
-        Ok(Self {
+        Self {
             ctx: ctx.clone(),
             step,
             task: Task::spawn(|input| worker(input).work()),
-        })
+        }
     }
 
     /// Activates the task in the leader's agent, and passes on what the cluster is busy with.
@@ -118,6 +116,8 @@ struct DefragWorker {
     input: watch::Receiver<DefragInput>,
     step: watch::Sender<DefragStep>,
     plan: Defragmenter,
+    /// The result of [`DefragStep::Measure`] for the next decision, and the time that it took.
+    measured: Option<(u64, Duration)>,
 }
 
 impl DefragWorker {
@@ -128,11 +128,13 @@ impl DefragWorker {
                 pause = self.turn().await.unwrap_or(INTERVAL);
             }
             self.step.send_replace(DefragStep::Idle);
+            self.measured = None;
         }
     }
 
     /// Does what is due, and returns the time until the next check.
     async fn turn(&mut self) -> Option<Duration> {
+        let (batch, took) = self.measured.take().unzip();
         let read = members::read(&self.ctx, &self.options).await;
         let read =
             read.inspect_err(|error| tracing::debug!(%error, "cannot read the members and their database sizes"));
@@ -147,6 +149,7 @@ impl DefragWorker {
                 members: &members,
                 activity,
                 closed_window: closed.as_deref(),
+                batch,
                 now: self.ctx.now(),
             };
             let step = self.plan.decide(&scene);
@@ -154,20 +157,28 @@ impl DefragWorker {
                 members::inspect(&self.ctx, &mut members).await;
                 continue;
             }
-            // A recount is quick, and seldom changes the message.
-            let is_new = !matches!(step, DefragStep::Recount(_)) && self.step.send_replace(step.clone()) != step;
+            // A reading seldom changes the message.
+            let reads = matches!(step, DefragStep::Recount(_) | DefragStep::Measure);
+            let is_new = !reads && self.step.send_replace(step.clone()) != step;
             if is_new && !step.message().is_empty() {
                 tracing::info!("{}", step.message());
             }
             let outcome = self.take(&step, &members).await.map_err(|error| error.to_string());
             self.plan.record(&scene, &step, outcome, self.ctx.now());
-            return Some(step.pause(scene.is_full()));
+            // A wait can last for days, and must not keep the disk busy.
+            let rest = 20 * took.filter(|_| matches!(step, DefragStep::Wait(_))).unwrap_or_default();
+            return Some(step.pause(scene.is_full()).max(rest));
         }
     }
 
-    async fn take(&self, step: &DefragStep, members: &[Member]) -> Result<Option<DatabaseUsage>, Failure> {
+    async fn take(&mut self, step: &DefragStep, members: &[Member]) -> Result<Option<DatabaseUsage>, Failure> {
         match step {
             DefragStep::Recount(_) => self.ctx.etcd.recount(&self.ctx.local_url()).await?,
+            DefragStep::Measure => {
+                let (file, start) = (self.ctx.config.data_dir().join("member/snap/db"), self.ctx.now());
+                let bytes = spawn_blocking(move || largest_run(&file, BATCH)).await.ok().flatten();
+                self.measured = Some((bytes.unwrap_or(u64::MAX), self.ctx.now().since(start)));
+            }
             DefragStep::TransferLeadership => Followers::new(&self.ctx).transfer_leadership().await?,
             DefragStep::Defragment(id, _) => {
                 if let Some(member) = members.iter().find(|member| member.id == *id) {

@@ -10,7 +10,7 @@ use muster_membership::{MemberId, Time};
 use super::super::members::Member;
 use super::full::Attempts;
 use super::routine;
-use super::step::{DefragStep, Scene, waits};
+use super::step::{DefragStep, Scene, details, waits};
 use crate::etcd::DatabaseUsage;
 
 /// The delay after the local member has become the leader.
@@ -47,6 +47,12 @@ impl Defragmenter {
         };
         if let Some(defect) = (due.status.iter()).find_map(|it| defragmentation_defect(&it.release.version)) {
             return waits(due, &format!("{defect}, so upgrade etcd"));
+        }
+        // The other members have the same data and the same limit.
+        let has_died = |it: &&Member| details(it, it).is_ok_and(|it| it.room.defragmentation_was_fatal);
+        if let Some(Member { name, .. }) = scene.members.iter().find(has_died) {
+            let cure = "raise etcd's memory limit if it was OOMKilled, or delete that pod to try again";
+            return waits(due, &format!("etcd in {name} exited during the last one, so {cure}"));
         }
         if let Some((at, error, before)) = &self.failure {
             // A full database is retried after a minute, and the backoff doubles with each failure.

@@ -42,7 +42,7 @@ pub(super) fn choose<'a>(scene: &Scene<'a>, turns: &BTreeMap<MemberId, Time>) ->
     for member in scene.members {
         details(member, due)?;
     }
-    ensure_copy(due, due.usage().used, MARGIN).map(|()| due)
+    ensure_copy(scene, due, due.usage().used, MARGIN).map(|()| due)
 }
 
 /// Whether a defragmentation would reclaim much space, or space that is needed, and the last one is long ago.

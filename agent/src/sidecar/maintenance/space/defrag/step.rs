@@ -11,8 +11,8 @@ use crate::wording::name_of;
 
 /// The interval between checks.
 pub(super) const INTERVAL: Duration = Duration::from_secs(15);
-/// The number of revisions that a defragmentation copies in one transaction. bbolt holds them in memory twice.
-const BATCH: u64 = 10_000;
+/// The consecutive revisions that a defragmentation copies in one transaction. bbolt holds them in memory twice.
+pub(crate) const BATCH: u64 = 10_000;
 
 /// What the cluster is busy with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -37,6 +37,8 @@ pub(in super::super) struct Scene<'a> {
     pub(crate) activity: Activity,
     /// The maintenance window, if it is closed.
     pub(crate) closed_window: Option<&'a str>,
+    /// The bytes of the largest [`BATCH`], if the previous step has measured them. All members have the same revisions.
+    pub(crate) batch: Option<u64>,
     pub(crate) now: Time,
 }
 
@@ -48,6 +50,8 @@ pub(crate) enum DefragStep {
     Idle,
     /// Read the members' details, and decide again.
     Inspect,
+    /// Find the largest [`BATCH`] in the local database.
+    Measure,
     /// Make the leader count the pages that the compaction of this revision has freed.
     Recount(i64),
     /// A member is due and has to wait. The message has no changing figures, because each new one is logged.
@@ -73,6 +77,7 @@ impl DefragStep {
     /// The time from the end of this step to the next decision.
     pub(crate) fn pause(&self, full: bool) -> Duration {
         match self {
+            Self::Measure => Duration::ZERO,
             Self::Recount(_) | Self::Defragment(..) if full => Duration::from_secs(1),
             Self::Idle | Self::Wait(_) if full => Duration::from_secs(5),
             // The member has to catch up.
@@ -103,35 +108,26 @@ pub(super) fn details<'a>(member: &'a Member, due: &Member) -> Result<&'a Detail
 }
 
 /// Checks that the member has the memory to copy `live` bytes now, and that its volume then still has `margin` bytes free.
-pub(super) fn ensure_copy(member: &Member, live: u64, margin: u64) -> Result<(), DefragStep> {
+pub(super) fn ensure_copy(scene: &Scene<'_>, member: &Member, live: u64, margin: u64) -> Result<(), DefragStep> {
     let details = details(member, member)?;
     // A defragmentation would wait for the snapshot, and block all requests meanwhile.
     if details.sends > 0 {
         return Err(waits(member, "it is sending a snapshot, for example for a backup"));
     }
-    let compacted = details.compaction.revision.map_or(0, i64::unsigned_abs);
-    let revisions = details.keys + member.usage().revision.saturating_sub(compacted);
-    let memory = 2 * live / revisions.max(BATCH) * BATCH;
-    if let Some(lacks) = details
-        .room
-        .spare_memory_bytes
-        .and_then(|spare| memory.checked_sub(spare))
-    {
-        let cure = format!("raise etcd's memory limit by {}", gibibytes(2 * lacks));
-        return Err(waits(
-            member,
-            &format!("it has too little memory for the copy, so {cure}"),
-        ));
-    }
+    let spare = (details.room.memory_bytes).map(|limit| (limit / 4 * 3).saturating_sub(details.heap));
+    let spare = spare.or(details.room.spare_memory_bytes).unwrap_or(u64::MAX);
+    let memory = 2 * live.min(scene.batch.unwrap_or(live));
     // The pages of the copy are less full than those that were written one by one.
-    match (live + live / 4 + margin).saturating_sub(details.free) {
-        0 => Ok(()),
-        lacks => {
-            let cure = format!("raise {} by {}", name_of(Setting::VolumeSize), gibibytes(lacks));
-            Err(waits(
-                member,
-                &format!("its volume has no space for the copy, so {cure}"),
-            ))
-        }
-    }
+    let disk = live + live / 4 + margin;
+    let why = if disk > details.free {
+        let (size, more) = (name_of(Setting::VolumeSize), gibibytes(disk - details.free));
+        format!("its volume has no space for the copy, so raise {size} by {more}")
+    } else if memory > spare {
+        scene.batch.ok_or(DefragStep::Measure)?;
+        let more = gibibytes(2 * (memory - spare));
+        format!("it may have too little memory for the copy, so raise etcd's memory limit by {more}")
+    } else {
+        return Ok(());
+    };
+    Err(waits(member, &why))
 }

@@ -47,7 +47,7 @@ fn member(id: u64, size: u64, used: u64) -> Member {
                 any_finished: false,
             },
             removed: 0,
-            keys: 1,
+            heap: 0,
             room: RoomReport::default(),
         })),
     }
@@ -72,6 +72,7 @@ fn scene(members: &[Member], minute: u64) -> Scene<'_> {
         members,
         activity: Activity::default(),
         closed_window: None,
+        batch: None,
         now: Time(minute * 60_000),
     }
 }
@@ -148,7 +149,6 @@ fn one_or_two_members_are_defragmented_while_they_refuse_writes() {
     assert_eq!(turn(&[first, full(small(2))]), DefragStep::TransferLeadership);
 }
 
-/// The message that explains why defragmentation is postponed after `change`.
 #[test]
 fn a_full_database_names_the_members_that_cannot_be_reached() {
     let mut members = [1, 2, 3].map(|id| full(large(id)));
@@ -163,6 +163,7 @@ fn a_full_database_names_the_members_that_cannot_be_reached() {
     );
 }
 
+/// The message that explains why defragmentation is postponed after `change`.
 fn why(change: impl FnOnce(&mut [Member; 3], &mut Activity)) -> String {
     let (mut members, mut activity) = ([large(1), large(2), large(3)], Activity::default());
     change(&mut members, &mut activity);
@@ -246,4 +247,38 @@ fn only_a_full_database_is_defragmented_outside_of_the_window() {
     };
     assert!(turn(large(2)).message().contains("window (at night)"));
     assert_eq!(turn(full(member(2, 2_048, 100))), defragment(2));
+}
+
+fn details_of(member: &mut Member) -> &mut Details {
+    member.details.as_mut().unwrap().as_mut().unwrap()
+}
+
+#[test]
+fn the_largest_batch_is_measured_unless_all_the_data_fits_beside_the_heap() {
+    // An agent of an earlier release reports no limit.
+    for (limit, heap, batch, expected) in [
+        (Some(400), 100, None, "Defragment("),
+        (Some(400), 101, None, "Measure"),
+        (Some(400), 200, Some(50), "Defragment("),
+        (Some(400), 200, Some(51), "memory limit by 1Gi"),
+        (None, 0, Some(10), "Defragment("),
+        (None, 0, Some(11), "memory limit by 1Gi"),
+    ] {
+        let mut members = [small(1), large(2), small(3)];
+        let details = details_of(&mut members[1]);
+        details.heap = heap * MIB;
+        details.room.memory_bytes = limit.map(|it| it * MIB);
+        details.room.spare_memory_bytes = Some(20 * MIB);
+        let step = Defragmenter::default().decide(&Scene {
+            batch: batch.map(|it| it * MIB),
+            ..scene(&members, 0)
+        });
+        assert!(format!("{step:?}").contains(expected), "{expected}: {step:?}");
+    }
+}
+
+#[test]
+fn a_defragmentation_that_one_member_did_not_survive_is_not_tried_on_another() {
+    let message = why(|members, _| details_of(&mut members[2]).room.defragmentation_was_fatal = true);
+    assert!(message.contains("etcd in db-3 exited"), "{message}");
 }

@@ -2,7 +2,7 @@
 //!
 //! etcd keeps a number of entries, whatever their size, and no compaction frees them. Only the quota keeps large values
 //! from filling the disk or the memory. So the agents free space in the database only if the log fits at its full
-//! length, or if it can take another quota of writes.
+//! length, or if it can take another quota of writes. The WAL files show what it holds now. The rest is a forecast.
 
 use std::time::Duration;
 
@@ -19,6 +19,8 @@ const PURGE: Duration = Duration::from_secs(30);
 /// The time from the first defragmentation of a full database until its alarm is cleared. Refused writes reach the Raft
 /// log meanwhile, because etcd refuses them before Raft only if its own file is at the quota.
 const RECOVERY: Duration = Duration::from_secs(30);
+/// The writes count as continuing for this long after they have filled a WAL file.
+const CONTINUING: Duration = Duration::from_secs(600);
 
 /// How much of its Raft log etcd keeps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,7 +54,7 @@ impl Retention {
     }
 
     /// The most entries in memory.
-    fn entries(self) -> u64 {
+    pub(super) fn entries(self) -> u64 {
         match self.is_3_5 {
             true => self.snapshot_count + self.catch_up,
             false => self.snapshot_count.max(self.catch_up + 100),
@@ -65,12 +67,16 @@ impl Retention {
 pub(crate) struct Measured<'a> {
     /// The WAL files, oldest first. Their names and times show the size and the rate of the writes, also to a new agent.
     pub(crate) segments: &'a [Segment],
+    /// How many of them are on the volume. etcd may delete the older ones while their entries are still in memory.
+    pub(crate) on_disk: u64,
     /// The applied Raft index.
     pub(crate) index: u64,
+    /// The time since the newest WAL file was begun.
+    pub(crate) quiet: Duration,
     pub(crate) usage: DatabaseUsage,
     /// The free bytes on the volume.
     pub(crate) free: u64,
-    /// The memory limit, in bytes. The log may take half of it.
+    /// The memory limit, in bytes.
     pub(crate) memory: u64,
     pub(crate) retention: Retention,
 }
@@ -84,35 +90,18 @@ pub(crate) struct Lack {
     pub(crate) memory: Option<u64>,
 }
 
-/// Why the agents must stop freeing space, with the remedies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Shortage {
-    pub(crate) lack: Lack,
-    /// A shorter log, if that helps, and what it still lacks.
-    pub(crate) shorter: Option<(Retention, Lack)>,
-}
-
-/// The verdict on one member.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Budget {
-    pub(crate) shortage: Option<Shortage>,
-    /// Whether the log fits at its full length, however much is written.
-    pub(crate) fits: bool,
-    /// The bytes of memory that a defragmentation may take.
-    pub(crate) spare_memory: u64,
-}
-
-/// The recent writes. Each figure is the worst among the files that count.
+/// The recent writes.
 #[derive(Debug, Clone, Copy, Default)]
 struct Writes {
     bytes_per_entry: u64,
     bytes_per_second: u64,
-    /// The complete files with entries that may be in memory.
-    files_in_memory: u64,
+    /// The bytes of the files that hold the retained entries.
+    held: u64,
 }
 
 impl Measured<'_> {
-    pub(crate) fn budget(&self) -> Budget {
+    /// Whether the agents must stop freeing space.
+    pub(super) fn is_short(&self) -> bool {
         let (usage, writes) = (self.usage, self.writes());
         let quota = usage.share(100);
         // The bytes that can still be written if the agents free space once more, and if they do not.
@@ -128,35 +117,41 @@ impl Measured<'_> {
         let lacks_volume = fills_volume(with_room) && !needs_small_file;
 
         let longest = writes.bytes_per_entry * self.retention.entries();
-        let at_most = longest.min((writes.files_in_memory + 1) * WAL_FILE);
-        let at_least = writes.files_in_memory.saturating_sub(1) * WAL_FILE;
-        let stopping_helps = at_least.saturating_add(without) < longest;
-        let lacks_memory = longest.min(at_most.saturating_add(with_room)) > self.memory / 2 && stopping_helps;
-
-        let lack = self.lack(writes, self.retention);
-        let shorter = self.shorter(writes).map(|it| (it, self.lack(writes, it)));
-        let shorter = shorter.filter(|(_, rest)| *rest != lack);
-        Budget {
-            shortage: (lacks_volume || lacks_memory).then_some(Shortage { lack, shorter }),
-            fits: lack == Lack::default(),
-            spare_memory: (self.memory / 4 * 3).saturating_sub(at_most),
-        }
+        let stopping_helps = writes.held.saturating_sub(2 * WAL_FILE).saturating_add(without) < longest;
+        let allowed = self.memory / 4 * if self.quiet < CONTINUING { 2 } else { 3 };
+        // A burst begins like a flood, so no forecast counts while the log is small.
+        let is_large = writes.held > self.memory / 4;
+        lacks_volume || is_large && stopping_helps && longest.min(writes.held.saturating_add(with_room)) > allowed
     }
 
-    /// The last two complete files always count: refused writes are tiny entries, and must not hide the large ones before them.
+    /// An upper bound on the bytes of the log in memory.
+    pub(super) fn in_memory(&self) -> u64 {
+        let writes = self.writes();
+        writes.held.min(writes.bytes_per_entry * self.retention.entries())
+    }
+
+    /// The size of an entry is the highest average from the start of a retained file until now, so small writes dilute a burst.
     fn writes(&self) -> Writes {
-        let oldest = self.index.saturating_sub(self.retention.entries());
         let mut writes = Writes::default();
-        for (age, pair) in self.segments.windows(2).rev().enumerate() {
-            let (file, end) = (pair[0], pair[1].first_index);
-            if end <= oldest && age >= 2 {
-                break;
+        let [.., previous, newest] = self.segments else {
+            return writes;
+        };
+        // The newest file's entries are known to be smaller once they outnumber the previous one's. Refused writes are tiny
+        // entries, and must not hide the large ones before them.
+        let usual = newest.first_index.saturating_sub(previous.first_index);
+        let small = self.index.saturating_sub(newest.first_index + usual);
+        let end = newest.first_index + if self.usage.full { 0 } else { small };
+        writes.held = WAL_FILE;
+        let (continues, length) = (self.quiet < CONTINUING, self.retention.entries());
+        for (files, pair) in (1..).zip(self.segments.windows(2).rev()) {
+            let is_retained = pair[1].first_index + length > self.index;
+            if is_retained || continues && files <= 2 {
+                let entries = end.saturating_sub(pair[0].first_index).max(1);
+                let rate = WAL_FILE as f64 / pair[0].fill_time.as_secs_f64().max(0.1);
+                writes.bytes_per_entry = writes.bytes_per_entry.max(files * WAL_FILE / entries);
+                writes.bytes_per_second = writes.bytes_per_second.max(if continues { rate as u64 } else { 0 });
+                writes.held += WAL_FILE * u64::from(is_retained);
             }
-            let entries = end.saturating_sub(file.first_index).max(1);
-            let rate = WAL_FILE as f64 / file.fill_time.as_secs_f64().max(0.1);
-            writes.bytes_per_entry = writes.bytes_per_entry.max(WAL_FILE / entries);
-            writes.bytes_per_second = writes.bytes_per_second.max(rate as u64);
-            writes.files_in_memory += u64::from(end > oldest);
         }
         writes
     }
@@ -165,7 +160,7 @@ impl Measured<'_> {
     fn wal_growth(&self, writes: Writes, retention: Retention) -> u64 {
         let bytes = writes.bytes_per_entry * retention.snapshot_count + writes.bytes_per_second * PURGE.as_secs();
         let files = (bytes.div_ceil(WAL_FILE) + 1).max(retention.files + 1);
-        files.saturating_sub(self.segments.len() as u64) * WAL_FILE
+        files.saturating_sub(self.on_disk) * WAL_FILE
     }
 
     /// The free bytes once the database has reached its quota.
@@ -174,7 +169,8 @@ impl Measured<'_> {
         self.free.saturating_sub(growth)
     }
 
-    fn lack(&self, writes: Writes, retention: Retention) -> Lack {
+    pub(super) fn lack(&self, retention: Retention) -> Lack {
+        let writes = self.writes();
         let growth = self.wal_growth(writes, retention);
         Lack {
             volume: (growth > self.free_at_quota()).then(|| growth.saturating_add(self.usage.share(100)) - self.free),
@@ -183,11 +179,9 @@ impl Measured<'_> {
     }
 
     /// A round number of entries that take two WAL files, or an eighth of the memory.
-    fn shorter(&self, writes: Writes) -> Option<Retention> {
-        let entries = (2 * WAL_FILE)
-            .min(self.memory / 8)
-            .checked_div(writes.bytes_per_entry)?;
-        let entries = 10_u64.pow(entries.checked_ilog10()?);
+    pub(super) fn shorter(&self) -> Option<Retention> {
+        let bytes = (2 * WAL_FILE).min(self.memory / 8);
+        let entries = 10_u64.pow(bytes.checked_div(self.writes().bytes_per_entry)?.checked_ilog10()?);
         Some(Retention {
             snapshot_count: entries.min(self.retention.snapshot_count),
             catch_up: entries.min(self.retention.catch_up),

@@ -5,19 +5,23 @@ use muster_api::protocol::status_report::RoomReport;
 use muster_api::reasons::cure::Setting;
 use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES, SNAPSHOT_COUNT};
 
-use super::budget::{Budget, Lack, Shortage};
+use super::budget::{Lack, Measured};
 use crate::wording::name_of;
 
 /// The report about `pod`. `size_field` names what bounds the size of its volume.
-pub(crate) fn report(budget: Budget, pod: &str, size_field: &str) -> RoomReport {
+pub(crate) fn report(measured: &Measured<'_>, was_fatal: bool, pod: &str, size_field: &str) -> RoomReport {
+    let lack = measured.lack(measured.retention);
+    let spare = (measured.memory / 4 * 3).saturating_sub(measured.in_memory());
     RoomReport {
-        shortage: budget.shortage.map(|shortage| message(shortage, pod, size_field)),
-        log_is_too_long: !budget.fits,
-        spare_memory_bytes: Some(budget.spare_memory),
+        shortage: measured.is_short().then(|| message(measured, lack, pod, size_field)),
+        log_is_too_long: lack != Lack::default(),
+        spare_memory_bytes: Some(if was_fatal { 0 } else { spare }),
+        memory_bytes: Some(measured.memory),
+        defragmentation_was_fatal: was_fatal,
     }
 }
 
-fn message(Shortage { lack, shorter }: Shortage, pod: &str, size_field: &str) -> String {
+fn message(measured: &Measured<'_>, lack: Lack, pod: &str, size_field: &str) -> String {
     let raise = |lack: Lack| {
         let volume = lack.volume.map(|it| format!("raise {size_field} by {}", gibibytes(it)));
         let memory = (lack.memory).map(|it| format!("raise etcd's memory limit to {}", gibibytes(it)));
@@ -29,7 +33,8 @@ fn message(Shortage { lack, shorter }: Shortage, pod: &str, size_field: &str) ->
         (None, _) => "memory",
     };
     let mut cure = Vec::from_iter(raise(lack)).join(" and ");
-    if let Some((it, rest)) = shorter {
+    let shorter = measured.shorter().map(|it| (it, measured.lack(it)));
+    if let Some((it, rest)) = shorter.filter(|(_, rest)| *rest != lack) {
         let catch_up = if it.has_old_flag {
             OLD_CATCH_UP_ENTRIES
         } else {
@@ -44,7 +49,9 @@ fn message(Shortage { lack, shorter }: Shortage, pod: &str, size_field: &str) ->
         let steps = Vec::from_iter([flags].into_iter().chain(raise(rest))).join(" and ");
         cure = format!("{steps}. Alternatively, {cure}");
     }
-    format!("etcd's Raft log (WAL) would outgrow the {what} of {pod}. To make it fit, {cure}")
+    format!(
+        "etcd's Raft log (WAL) would outgrow the {what} of {pod} if the large writes continue. To make it fit, {cure}"
+    )
 }
 
 /// Formats `bytes` as a Kubernetes quantity, rounded up to a power of two in Gi.

@@ -2,6 +2,7 @@
 //! leader's agent reads the results before it frees space in the database.
 
 pub(super) mod budget;
+mod fatal;
 pub(super) mod message;
 
 use std::sync::Arc;
@@ -12,10 +13,13 @@ use muster_api::reasons::cure::Setting;
 use muster_membership::Time;
 
 use self::budget::{Measured, Retention, WAL_FILE};
-use crate::etcd::DatabaseUsage;
+use self::fatal::Fatal;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
-use crate::volume::{archive, wal};
+use crate::socket::server::LauncherPhase;
+use crate::volume::archive;
+use crate::volume::copies::copies;
+use crate::volume::wal::{self, Segment};
 use crate::wording::name_of;
 
 /// The shortest interval between two measurements.
@@ -27,26 +31,34 @@ pub(super) struct Room {
     ctx: Arc<Context>,
     options: Vec<String>,
     last: Option<(Time, RoomReport)>,
+    /// The WAL files, and when the newest one was first seen.
+    segments: Vec<Segment>,
+    extended: Time,
+    fatal: Fatal,
 }
 
 impl Room {
-    /// # Errors
-    /// The etcd options cannot be parsed.
-    pub(super) fn new(ctx: &Arc<Context>) -> anyhow::Result<Self> {
-        Ok(Self {
+    pub(super) fn new(ctx: &Arc<Context>, options: Vec<String>) -> Self {
+        Self {
             ctx: ctx.clone(),
-            options: ctx.config.options()?,
+            options,
             last: None,
-        })
+            segments: Vec::new(),
+            extended: ctx.now(),
+            fatal: Fatal::default(),
+        }
     }
 
     /// Measures, unless the database is too small for the result to matter.
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
-        let usage = view.usage.with_options(&self.options);
+        let (usage, launcher) = (view.usage, self.ctx.launcher.state());
+        let memory = launcher.memory.unwrap_or(u64::MAX);
+        let starts = launcher.phase == LauncherPhase::AwaitingPlan;
+        let was_fatal = (self.fatal).holds(starts, || copies(&self.ctx.config.data_dir()), memory, usage);
         if !usage.full && usage.size < usage.share(25).min(WAL_FILE) {
             self.last = None;
         } else if self.last.as_ref().is_none_or(|(at, _)| view.now.since(*at) >= INTERVAL) {
-            match self.measure(view, usage) {
+            match self.measure(view, memory, was_fatal) {
                 Ok(report) => self.last = Some((view.now, report)),
                 Err(error) => tracing::debug!(%error, "cannot measure the WAL"),
             }
@@ -58,21 +70,36 @@ impl Room {
         self.last.as_ref().map(|(_, report)| report)
     }
 
-    fn measure(&self, view: &MemberView<'_>, usage: DatabaseUsage) -> anyhow::Result<RoomReport> {
+    fn measure(&mut self, view: &MemberView<'_>, memory: u64, was_fatal: bool) -> anyhow::Result<RoomReport> {
         let data = self.ctx.config.data_dir();
-        let segments = wal::list(&data)?;
-        let taken = usage.size + (segments.len() as u64 + 1) * WAL_FILE;
+        let (listed, retention) = (wal::list(&data)?, Retention::of(&self.options, view.release.minor()));
+        let on_disk = listed.len() as u64;
+        if extend(&mut self.segments, &listed, retention.entries()) {
+            self.extended = view.now;
+        }
+        let taken = view.usage.size + (on_disk + 1) * WAL_FILE;
         let (free, field) = free_space(archive::free(&data)?, self.ctx.workload.size_limit(), taken);
         let measured = Measured {
-            segments: &segments,
+            segments: &self.segments,
+            on_disk,
             index: view.observed.local.seen.as_ref().map_or(0, |(_, it)| it.applied),
-            usage,
+            quiet: view.now.since(self.extended),
+            usage: view.usage,
             free,
-            memory: self.ctx.launcher.state().memory.unwrap_or(u64::MAX),
-            retention: Retention::of(&self.options, view.release.minor()),
+            memory,
+            retention,
         };
-        Ok(message::report(measured.budget(), &self.ctx.config.pod, field))
+        Ok(message::report(&measured, was_fatal, &self.ctx.config.pod, field))
     }
+}
+
+/// Updates the `known` WAL files, and keeps the deleted ones that began within `entries`. Returns whether the newest has changed.
+fn extend(known: &mut Vec<Segment>, listed: &[Segment], entries: u64) -> bool {
+    let start = |file: Option<&Segment>| file.map_or(0, |file| file.first_index);
+    let (oldest, is_new) = (start(listed.first()), start(known.last()) != start(listed.last()));
+    known.retain(|file| (oldest.saturating_sub(entries)..oldest).contains(&file.first_index));
+    known.extend(listed);
+    is_new
 }
 
 /// The bytes that etcd can still write, and what a user must raise to get more. An emptyDir is on the node's file system, but the
@@ -87,7 +114,24 @@ fn free_space(on_disk: u64, size_limit: Option<u64>, taken: u64) -> (u64, &'stat
 
 #[cfg(test)]
 mod tests {
-    use super::free_space;
+    use super::*;
+
+    #[test]
+    fn deleted_files_count_while_their_entries_may_be_in_memory() {
+        let (mut known, fill_time) = (Vec::new(), Duration::MAX);
+        for (listed, is_new, expected) in [
+            ([0, 80], true, &[0, 80][..]),
+            ([0, 80], false, &[0, 80]),
+            ([80, 160], true, &[0, 80, 160]),
+            ([160, 240], true, &[80, 160, 240]),
+            // The WAL of a new member.
+            ([0, 500], true, &[0, 500]),
+        ] {
+            let listed = listed.map(|first_index| Segment { first_index, fill_time });
+            assert_eq!(extend(&mut known, &listed, 100), is_new);
+            assert_eq!(Vec::from_iter(known.iter().map(|file| file.first_index)), expected);
+        }
+    }
 
     #[test]
     fn the_advice_names_what_bounds_the_volume() {

@@ -150,10 +150,24 @@ impl Cluster {
         self.commit(member);
     }
 
-    /// The memory of a defragmentation, which holds two copies of 10,000 revisions at a time.
+    /// The bytes of each transaction of a defragmentation, which copies 10,000 consecutive revisions.
+    fn batches(&self) -> Vec<u64> {
+        let mut sizes = self.keys.clone();
+        for it in self.history.iter().filter(|it| it.revisions > 0) {
+            sizes.resize(sizes.len() + it.revisions as usize, it.bytes / it.revisions);
+        }
+        sizes.chunks(10_000).map(|batch| batch.iter().sum()).collect()
+    }
+
+    /// The memory of a defragmentation, which holds two copies of a batch.
     pub(super) fn copy_memory(&self) -> u64 {
-        let revisions = self.keys.len() as u64 + self.history.iter().map(|it| it.revisions).sum::<u64>();
-        2 * self.data() / revisions.max(10_000) * 10_000
+        2 * self.batches().into_iter().max().unwrap_or(0)
+    }
+
+    /// Raises the revision and marks it as compacted, as a restore does.
+    pub(super) fn bump(&mut self) {
+        self.revision += 1 << 40;
+        self.compacted = self.revision;
     }
 
     /// The bytes of the pages that hold live keys, or deleted ones that are not compacted yet.

@@ -2,6 +2,7 @@
 
 use muster_api::values::version::MinorVersion;
 
+use super::super::room::budget::Retention;
 use super::world::{GIB, Load, MB, MIB, Setup, World};
 
 const ROOMY: Setup = Setup {
@@ -140,4 +141,100 @@ fn old_live_data_does_not_hide_the_history_behind_it() {
         "{}",
         world.story
     );
+}
+
+fn with_log(setup: Setup, snapshot_count: u64, catch_up: u64) -> World {
+    let mut world = World::new(setup);
+    world.etcd.log.retention = Retention {
+        snapshot_count,
+        catch_up,
+        ..world.etcd.log.retention
+    };
+    world
+}
+
+#[test]
+fn bursts_of_large_values_go_on_while_the_log_fits() {
+    for minor in [MinorVersion(3, 5), MinorVersion(3, 6)] {
+        let mut world = with_log(
+            Setup {
+                minor,
+                quota: 512 * MIB,
+                memory: GIB,
+                ..SMALL
+            },
+            2_000,
+            1_000,
+        );
+        for _ in 0..20 {
+            world.run(11, Load::Overwrites(15, 800_000));
+            let message = world.run(21, Load::Overwrites(100, 100)).message();
+            assert!(!message.contains("outgrow"), "{message}\n{}", world.story);
+        }
+        assert!(
+            !world.story.contains("NOSPACE") && !world.has_crashed,
+            "{}",
+            world.story
+        );
+    }
+}
+
+#[test]
+fn writes_resume_after_a_flood_of_large_values_has_ended() {
+    let mut world = World::new(Setup { memory: GIB, ..SMALL });
+    let message = world.run(300, Load::Overwrites(5, 800_000)).message();
+    assert!(message.contains("if the large writes continue"), "{message}");
+    assert!(!world.run(600, Load::Idle).etcd.alarm, "{}", world.story);
+    world.run(20_000, Load::Overwrites(5, 800_000));
+    assert!(!world.has_crashed, "{}", world.story);
+}
+
+#[test]
+fn large_values_need_memory_for_a_defragmentation_only_if_they_were_written_together() {
+    for groups in [1, 10] {
+        let mut world = with_log(
+            Setup {
+                quota: 448 * MIB,
+                memory: 512 * MIB,
+                ..SMALL
+            },
+            100,
+            100,
+        );
+        for _ in 0..groups {
+            world.unattended(100 / groups, Load::NewKeys(1_000, 100));
+            world.unattended(80 / groups, Load::NewKeys(10, 400_000));
+        }
+        let message = world
+            .unattended(200, Load::Overwrites(10, 100_000))
+            .run(120, Load::Idle)
+            .message();
+        assert_eq!(world.follow(&message), groups == 1, "{}", world.story);
+        assert!(
+            !world.run(120, Load::Idle).etcd.alarm && !world.has_crashed,
+            "{}",
+            world.story
+        );
+    }
+}
+
+#[test]
+fn history_from_before_the_agent_started_is_not_taken_for_live_data() {
+    for is_restored in [true, false] {
+        let mut world = World::new(Setup {
+            quota: 64 * MIB,
+            ..SMALL
+        });
+        match is_restored {
+            true => world.etcd.bump(),
+            false => _ = world.unattended(20, Load::Overwrites(1_000, 100)),
+        }
+        let load = Load::Overwrites(4, 200_000);
+        world.unattended(50, load).run(10, Load::Idle).run(3, load);
+        for _ in 0..40 {
+            let message = world.run(10, Load::Overwrites(1, 100)).message();
+            assert!(!message.contains("Live data"), "{message}\n{}", world.story);
+        }
+        assert!(world.etcd.data() < 32 * MIB, "{}", world.story);
+    }
 }

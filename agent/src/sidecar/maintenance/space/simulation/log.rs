@@ -12,9 +12,11 @@ pub(super) const SMALL: u64 = 100;
 pub(super) struct RaftLog {
     pub(super) retention: Retention,
     pub(super) index: u64,
+    /// All files, and how many of them are deleted.
     pub(super) segments: Vec<Segment>,
+    purged: usize,
     /// The bytes in the last file, and the second in which it was begun.
-    tail: (u64, u64),
+    pub(super) tail: (u64, u64),
     /// The index of the last Raft snapshot.
     snapshot: u64,
     /// The sizes of the entries in memory, and their sum.
@@ -31,6 +33,7 @@ impl RaftLog {
             retention,
             index: 0,
             segments: vec![Segment { first_index, fill_time }],
+            purged: 0,
             tail: (0, 0),
             snapshot: 0,
             entries: VecDeque::new(),
@@ -63,13 +66,17 @@ impl RaftLog {
 
     /// etcd does this every 30 s.
     pub(super) fn purge(&mut self) {
-        while self.segments.len() as u64 > self.retention.files && self.segments[1].first_index < self.snapshot {
-            self.segments.remove(0);
+        while self.files() > self.retention.files && self.segments[self.purged + 1].first_index < self.snapshot {
+            self.purged += 1;
         }
+    }
+
+    pub(super) fn files(&self) -> u64 {
+        (self.segments.len() - self.purged) as u64
     }
 
     /// etcd preallocates each file in full, and one more in advance.
     pub(super) fn on_disk(&self) -> u64 {
-        (self.segments.len() as u64 + 1) * WAL_FILE
+        (self.files() + 1) * WAL_FILE
     }
 }

@@ -40,16 +40,24 @@ fn random(seed: u64, has_agents: bool) -> (World, usize) {
         .unwrap();
     // The writes per second that fill the quota in `seconds`.
     let rate = |seconds: u64| (quota / bytes / seconds).max(1);
+    if random.random_bool(0.3) {
+        world.etcd.bump();
+    }
+    if random.random_bool(0.3) {
+        world.unattended(30, Load::NewKeys(1_000, 100));
+    }
     world.unattended(random.random_range(0..60), Load::NewKeys(rate(100), bytes));
     world.unattended(random.random_range(0..60), Load::Overwrites(rate(100), bytes));
     let mut faults = 0;
     for _ in 0..10 {
         let count = rate(*[40, 200, 2_000].choose(random).unwrap());
-        let load = match random.random_range(0..8) {
+        let load = match random.random_range(0..11) {
             0..4 => Load::Overwrites(count, bytes),
             4 => Load::NewKeys(count, bytes),
             5 => Load::Deletions(count),
             6 => Load::Expiries,
+            7 | 8 => Load::Bursts(rate(40), bytes, *[1, 10, 50].choose(random).unwrap()),
+            9 => Load::Overwrites(50, 100),
             _ => Load::Idle,
         };
         world.run(random.random_range(1..400) >> random.random_range(0..3), load);
@@ -76,7 +84,7 @@ fn check(seed: u64) -> Result<(bool, bool), String> {
     let crashes_alone = |delay| {
         World::new(world.setup)
             .unattended(delay, Load::Idle)
-            .unattended(100, world.load)
+            .unattended(250, world.load)
             .has_crashed
     };
     if world.has_crashed && (random(seed, false).0.has_crashed || (0..30).step_by(5).any(crashes_alone)) {
@@ -90,6 +98,10 @@ fn check(seed: u64) -> Result<(bool, bool), String> {
             break;
         }
         let message = world.message();
+        // A forecast may have expired just now.
+        if message.contains("the agents defragment") && !world.run(300, Load::Idle).etcd.alarm {
+            break;
+        }
         let ways: Vec<&str> = message.split("Alternatively").collect();
         cures += 1;
         if cures > 3 || !world.follow(ways[seed as usize % ways.len()]) {

@@ -3,16 +3,18 @@
 use std::time::Duration;
 
 use anyhow::ensure;
-use etcd_client::Client;
+use etcd_client::{Client, Txn, TxnOp};
 use muster_test_support::local_etcd::{LocalEtcd, programs};
 use muster_test_support::wait::{secs, until};
 
+use super::super::defrag::step::BATCH;
 use super::super::room::budget::Retention;
 use super::etcd::Cluster;
 use super::world::{BASE_MEMORY, MB, MIB};
 use crate::etcd::Etcd;
 use crate::net::pod_metrics::MetricsPage;
 use crate::pod::certificates::Certificates;
+use crate::volume::database::largest_run;
 use crate::volume::wal;
 
 const VALUE: u64 = 800_000;
@@ -60,6 +62,18 @@ impl Pair {
         }
     }
 
+    /// Writes 100 small keys.
+    async fn put_small(&mut self, group: u32) {
+        let puts = (0..100).map(|key| {
+            self.model.put(0, 60, true);
+            TxnOp::put(format!("{group}/{key}"), "x", None)
+        });
+        self.client
+            .txn(Txn::new().and_then(Vec::from_iter(puts)))
+            .await
+            .unwrap();
+    }
+
     async fn metrics(&self) -> MetricsPage {
         let port = self.url.rsplit_once(':').unwrap().1.parse().unwrap();
         MetricsPage::read(&self.url, port, TIMEOUT).await.unwrap()
@@ -78,8 +92,8 @@ impl Pair {
         until("the compaction", TIMEOUT, ended).await.unwrap();
     }
 
-    fn wal_files(&self) -> usize {
-        wal::list(&self.real.data_dir(0)).unwrap().len()
+    fn wal_files(&self) -> u64 {
+        wal::list(&self.real.data_dir(0)).unwrap().len() as u64
     }
 
     async fn heap(&self, metric: &str) -> u64 {
@@ -89,10 +103,10 @@ impl Pair {
     async fn agree(&self, when: &str) {
         let real = self.agent.status(&self.url, TIMEOUT).await.unwrap().usage;
         let (model, log) = (self.model.usage(0), &self.model.log);
-        let (files, heap) = (self.wal_files(), self.heap("go_memstats_heap_alloc_bytes").await);
+        let (files, heap) = (self.wal_files(), self.metrics().await.heap());
         let state = format!(
             "{when}: {real:?}, {files} files, heap {heap}; model: {model:?}, {} files, heap {}",
-            log.segments.len(),
+            log.files(),
             log.in_memory
         );
         let is_close = |real: u64, model: u64| real.abs_diff(model) < 12 * MB;
@@ -100,7 +114,7 @@ impl Pair {
             real.full == model.full && is_close(real.size, model.size) && is_close(real.used, model.used),
             "{state}"
         );
-        assert!(files.abs_diff(log.segments.len()) <= 1, "{state}");
+        assert!(files.abs_diff(log.files()) <= 1, "{state}");
         assert!(
             (log.in_memory * 9 / 10..log.in_memory * 5 / 4 + BASE_MEMORY).contains(&heap),
             "{state}"
@@ -131,7 +145,7 @@ async fn the_model_fills_and_recovers_like_etcd() {
     pair.agent.disarm_nospace(&pair.url).await.unwrap();
     pair.put(50, false).await;
     pair.model.log.purge();
-    assert_eq!(pair.model.log.segments.len(), 5);
+    assert_eq!(pair.model.log.files(), 5);
     let purged = async || {
         ensure!(pair.wal_files() == 5);
         Ok(())
@@ -144,7 +158,12 @@ async fn the_model_fills_and_recovers_like_etcd() {
 #[ignore = "needs etcd: make space"]
 async fn a_defragmentation_holds_large_values_in_memory_like_the_model() {
     let mut pair = Pair::start(10_000).await;
+    for group in 0..350 {
+        pair.put_small(group).await;
+    }
     pair.put(140, true).await;
+    let batch = largest_run(&pair.real.data_dir(0).join("member/snap/db"), BATCH).unwrap();
+    assert!(batch.abs_diff(pair.model.copy_memory() / 2) < 2 * MB, "{batch}");
     let before = pair.heap("go_memstats_heap_alloc_bytes").await;
     pair.agent.defragment(&pair.url).await.unwrap();
     let (grown, model) = (
@@ -155,4 +174,22 @@ async fn a_defragmentation_holds_large_values_in_memory_like_the_model() {
         grown.abs_diff(model) < model / 3,
         "{grown} bytes, and {model} in the model"
     );
+}
+
+#[tokio::test]
+#[ignore = "needs etcd: make space"]
+async fn the_largest_batch_can_be_measured_while_etcd_writes() {
+    let mut pair = Pair::start(10_000).await;
+    pair.put(20, true).await;
+    let mut readings = Vec::new();
+    for group in 0..300 {
+        let file = pair.real.data_dir(0).join("member/snap/db");
+        let reading = tokio::task::spawn_blocking(move || largest_run(&file, BATCH));
+        for part in 0..5 {
+            pair.put_small(5 * group + part).await;
+        }
+        readings.extend(reading.await.unwrap());
+    }
+    let is_right = |bytes: &u64| bytes.abs_diff(20 * VALUE) < 2 * MB;
+    assert!(readings.len() > 250 && readings.iter().all(is_right), "{readings:?}");
 }

@@ -1,5 +1,7 @@
 //! The agents' tasks: the real decisions, with the model in place of their requests.
 
+use std::time::Duration;
+
 use muster_api::protocol::status_report::RoomReport;
 use muster_membership::{ClusterId, EtcdStatus, Identity, MemberId, Time};
 
@@ -7,11 +9,11 @@ use super::super::compaction::plan::{Compactor, Finding, Survey};
 use super::super::defrag::plan::INITIAL_DELAY;
 use super::super::defrag::step::{Activity, DefragStep, Scene};
 use super::super::members::{Details, Member};
-use super::super::message::State;
+use super::super::message::explain;
 use super::super::quota_alarm::{self, may_disarm};
 use super::super::room::budget::Measured;
 use super::super::room::message::report;
-use super::world::{Agent, MB, World};
+use super::world::{Agent, BASE_MEMORY, MB, World};
 use crate::etcd::{EtcdVersion, MemberStatus};
 use crate::net::pod_metrics::LastCompaction;
 
@@ -58,7 +60,7 @@ impl World {
     fn defragmentation(&mut self, agent: &mut Agent) {
         let (members, mut end) = (self.members(), self.etcd.second);
         let compacts = agent.finding == Some(Finding::Full);
-        let scene = Scene {
+        let mut scene = Scene {
             me: MemberId(self.leader as u64),
             members: &members,
             activity: Activity {
@@ -66,9 +68,14 @@ impl World {
                 ..self.activity
             },
             closed_window: None,
+            batch: None,
             now: Time(end * 1_000),
         };
         agent.step = agent.defragmenter.decide(&scene);
+        if agent.step == DefragStep::Measure {
+            scene.batch = Some(self.etcd.copy_memory() / 2);
+            agent.step = agent.defragmenter.decide(&scene);
+        }
         let mut after = None;
         match agent.step {
             DefragStep::Recount(_) => self.etcd.commit(self.leader),
@@ -78,7 +85,7 @@ impl World {
                 self.defragment(seat as usize, end);
                 after = Some(self.etcd.usage(seat as usize));
             }
-            DefragStep::Inspect => panic!("every member that responds has its details"),
+            DefragStep::Inspect | DefragStep::Measure => panic!("the scene has every reading"),
             DefragStep::Idle | DefragStep::Wait(_) | DefragStep::Futile => {}
         }
         agent
@@ -90,12 +97,8 @@ impl World {
     /// The leader's message in the status.
     pub(super) fn message(&self) -> String {
         let (agent, shortage) = (&self.agents[self.leader], self.shortage());
-        let state = agent.finding.map(|finding| State {
-            finding,
-            defrag: Some(agent.step.clone()),
-            shortage: shortage.as_deref(),
-        });
-        state.map(|state| state.message("db")).unwrap_or_default()
+        let explain = |finding| explain(finding, Some(&agent.step), shortage.as_deref(), "db");
+        agent.finding.map(explain).unwrap_or_default()
     }
 
     fn shortage(&self) -> Option<String> {
@@ -106,13 +109,15 @@ impl World {
     fn room(&self, seat: usize) -> RoomReport {
         let measured = Measured {
             segments: &self.etcd.log.segments,
+            on_disk: self.etcd.log.files(),
             index: self.etcd.log.index,
+            quiet: Duration::from_secs(self.etcd.second - self.etcd.log.tail.1),
             usage: self.etcd.usage(seat),
             free: self.free(seat).unwrap_or(0),
             memory: self.setup.memory,
             retention: self.etcd.log.retention,
         };
-        report(measured.budget(), "db-N", "spec.storage.size")
+        report(&measured, false, "db-N", "spec.storage.size")
     }
 
     fn members(&self) -> Vec<Member> {
@@ -146,7 +151,7 @@ impl World {
                 any_finished: true,
             },
             removed: self.etcd.members[seat].removed,
-            keys: self.etcd.keys.len() as u64,
+            heap: BASE_MEMORY / 2 + self.etcd.log.in_memory,
             room: self.room(seat),
         };
         Member {

@@ -34,6 +34,8 @@ pub(super) enum Load {
     /// The number of writes, and the size of each in bytes.
     Overwrites(u64, u64),
     NewKeys(u64, u64),
+    /// A job that makes such overwrites for 10 s of every minute, with this many small writes a second between its runs.
+    Bursts(u64, u64, u64),
     Deletions(u64),
     /// The lease of one key expires every 10 s.
     Expiries,
@@ -146,6 +148,8 @@ impl World {
         match load {
             Load::Overwrites(count, bytes) => _ = (0..count).all(|_| self.etcd.put(via, bytes, false)),
             Load::NewKeys(count, bytes) => _ = (0..count).all(|_| self.etcd.put(via, bytes, true)),
+            Load::Bursts(count, bytes, _) if self.etcd.second % 60 < 10 => self.write(Load::Overwrites(count, bytes)),
+            Load::Bursts(.., small) => self.write(Load::Overwrites(small, SMALL)),
             Load::Deletions(count) => (0..count).for_each(|_| self.etcd.delete()),
             Load::Expiries if self.etcd.second.is_multiple_of(10) => {
                 self.etcd.keys.push(SMALL);
@@ -177,7 +181,7 @@ impl World {
     fn check_status(&mut self) {
         let (message, etcd) = (self.message(), &self.etcd);
         let live = || etcd.live_pages(self.leader) * 100 / etcd.quota;
-        let is_untrue = message.contains("Live data takes more than half") && live() < 50
+        let is_untrue = message.contains("more than half of the space quota") && live() < 50
             || message.contains("so live data fills") && live() < 89
             || message.contains("At least 5 minutes") && etcd.second - etcd.oldest < 300
             || message.contains("The history is compacted")
