@@ -20,7 +20,11 @@ store() {
 	case ${2:-} in
 	up)
 		mkdir -p "$folder/backups"
-		"${kind}_up" "$folder"
+		# Scenarios ask for a store in parallel. Its daemon must not inherit the lock.
+		(
+			flock 8
+			("${kind}_up" "$folder") 8>&-
+		) 8>"$folder.lock"
 		;;
 	down)
 		stop_daemon "$kind"
