@@ -1,5 +1,6 @@
 //! Root's password in a pod of the etcd chart, as the kubelet mounts it from a Secret.
 
+use std::ops::RangeInclusive;
 use std::path::Path;
 
 use muster_api::values::password::password_in;
@@ -8,6 +9,10 @@ use muster_api::values::password::password_in;
 pub(crate) const VARIABLE: &str = "MUSTER_PASSWORD_FILE";
 /// The name of the optional file beside it that has the previous password.
 pub(crate) const PREVIOUS: &str = "previous";
+/// The lengths that etcd can hash with bcrypt.
+pub(crate) const LENGTHS: RangeInclusive<usize> = 1..=72;
+/// How the message of an agent that cannot log in begins. The upgrade check looks for it, also in agents of release 0.3.0.
+pub(crate) const REJECTED: &str = "etcd rejects the root password in the Secret";
 /// etcdctl allows a login 2 s by default, which bcrypt exceeds in a pod with little CPU.
 const LOGIN_TIMEOUT: &str = "5s";
 

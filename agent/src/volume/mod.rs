@@ -28,6 +28,7 @@ pub(crate) mod identity;
 mod layout;
 pub(crate) mod lock;
 pub(crate) mod probe;
+pub(crate) mod root_user;
 mod snapshot;
 pub(crate) mod staged;
 #[cfg(test)]

@@ -11,6 +11,7 @@
 //!
 //! A snapshot is such a file followed by its SHA-256, which [`snapshot_hash`] checks.
 
+mod amend;
 mod bytes;
 mod lookup;
 mod meta;
@@ -24,6 +25,7 @@ mod write;
 use std::collections::BTreeMap;
 use std::io;
 
+pub use self::amend::amend;
 pub use self::lookup::Lookup;
 pub use self::meta::{has_magic, size_in_use};
 pub use self::read::Database;
@@ -97,6 +99,9 @@ impl Bucket {
 
 /// The top-level buckets of a database, by name.
 pub type Buckets = BTreeMap<Vec<u8>, Bucket>;
+
+/// The values of the root bucket, by name: each is a bucket's header, and its page if that is inline.
+type Headers = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// The checksum of a meta page: FNV-1a.
 fn checksum(bytes: &[u8]) -> u64 {

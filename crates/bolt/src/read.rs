@@ -8,7 +8,7 @@ use std::path::Path;
 use crate::bytes::{out_of_bounds, u16_at, u32_at, u64_at};
 use crate::lookup::Lookup;
 use crate::meta::Meta;
-use crate::{BRANCH, BUCKET, BoltError, Bucket, Buckets, HEADER, Item, LEAF, Result};
+use crate::{BRANCH, BUCKET, BoltError, Bucket, Buckets, HEADER, Headers, Item, LEAF, Result};
 
 /// The most levels of pages and nested buckets, which bounds the stack.
 const MAX_DEPTH: usize = 64;
@@ -87,6 +87,16 @@ impl Database {
             Ok(())
         })?;
         Ok(buckets)
+    }
+
+    /// The top-level buckets as they are stored.
+    pub(crate) fn headers(&self) -> Result<Headers> {
+        let mut headers = Headers::new();
+        Walk::new(self)?.bucket::<BoltError>(&self.meta.root, &mut |_, element| {
+            headers.insert(element.key().to_vec(), element.value().to_vec());
+            Ok(())
+        })?;
+        Ok(headers)
     }
 
     /// Visits the top-level bucket `name` in the order of its keys. `visit` gets each key followed by its value, and the

@@ -5,7 +5,9 @@
 
 use std::io::{self, Write};
 
-use crate::{BRANCH, BUCKET, BoltError, Bucket, Buckets, HEADER, Item, LEAF, MAGIC, META, Result, VERSION, checksum};
+use crate::{
+    BRANCH, BUCKET, BoltError, Bucket, Buckets, HEADER, Headers, Item, LEAF, MAGIC, META, Result, VERSION, checksum,
+};
 
 /// The freelist's page if there is none, as etcd writes it. bbolt then finds the free pages itself.
 const NO_FREELIST: u64 = u64::MAX;
@@ -54,6 +56,15 @@ pub struct Pages<'a> {
 }
 
 impl<'a> Pages<'a> {
+    pub(crate) fn new(output: &'a mut dyn Write, page_size: u32, next: u64) -> Self {
+        Self {
+            output,
+            page_size: page_size as usize,
+            next,
+            zeros: vec![0; page_size as usize],
+        }
+    }
+
     /// Writes a database of `buckets`, and returns its true layout. `fill` gives the records of the bucket `streamed`.
     pub fn write_database<E: From<BoltError>>(
         output: &'a mut dyn Write,
@@ -62,12 +73,7 @@ impl<'a> Pages<'a> {
         streamed: &[u8],
         mut fill: impl FnMut(&mut Tree<'_, 'a>) -> Result<(), E>,
     ) -> Result<Layout, E> {
-        let mut pages = Self {
-            output,
-            page_size: layout.page_size as usize,
-            next: 0,
-            zeros: vec![0; layout.page_size as usize],
-        };
+        let mut pages = Self::new(output, layout.page_size, 0);
         pages.meta(layout)?;
         pages.meta(layout)?;
         let mut root = Tree::new(&mut pages);
@@ -88,7 +94,27 @@ impl<'a> Pages<'a> {
         })
     }
 
-    fn meta(&mut self, layout: Layout) -> Result<()> {
+    /// Writes a bucket, and returns its header.
+    pub(crate) fn bucket(&mut self, bucket: &Bucket) -> Result<Vec<u8>> {
+        let mut tree = Tree::new(self);
+        tree.copy(bucket)?;
+        Ok([tree.finish()?, bucket.sequence].map(u64::to_le_bytes).concat())
+    }
+
+    /// Writes the root bucket as the last pages.
+    pub(crate) fn root(mut self, headers: &Headers) -> Result<Layout> {
+        let mut root = Tree::new(&mut self);
+        for (name, header) in headers {
+            root.add(0, name, header, Kind::Bucket)?;
+        }
+        Ok(Layout {
+            root: root.finish()?,
+            page_size: narrow(self.page_size)?,
+            pages: self.next,
+        })
+    }
+
+    pub(crate) fn meta(&mut self, layout: Layout) -> Result<()> {
         let mut meta = [MAGIC, VERSION, layout.page_size, 0].map(u32::to_le_bytes).concat();
         // bbolt expects a transaction in the meta page of its parity.
         let transaction = self.next;
@@ -149,10 +175,8 @@ impl<'p, 'a> Tree<'p, 'a> {
             match item {
                 Item::Value(value) => self.put(key, value)?,
                 Item::Bucket(nested) => {
-                    let mut tree = Tree::new(self.pages);
-                    tree.copy(nested)?;
-                    let root = tree.finish()?;
-                    self.put_bucket(key, root, nested.sequence)?;
+                    let header = self.pages.bucket(nested)?;
+                    self.add(0, key, &header, Kind::Bucket)?;
                 }
             }
         }

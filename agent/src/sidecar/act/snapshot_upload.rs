@@ -22,6 +22,7 @@ use muster_api::protocol::names::SNAPSHOT_PORT;
 use muster_api::protocol::rollback::record as rollback;
 use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource};
 use muster_api::values::flags::limits::QUOTA;
+use muster_bolt::BoltError;
 use muster_bolt::snapshot_hash::{SnapshotDamage, SnapshotHash};
 use muster_membership::{Action, Decision};
 use tokio::fs::File;
@@ -32,11 +33,13 @@ use tokio::task::AbortHandle;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::Executor;
+use crate::etcd::Etcd;
 use crate::pod::certificates::Certificates;
+use crate::pod::root_password::LENGTHS;
 use crate::sidecar::member::LocalMember;
 use crate::volume::database::{self, OverQuota, TooNew};
 use crate::volume::staged::{NoRoom, check_room};
-use crate::volume::{archive, source_file};
+use crate::volume::{archive, root_user, source_file};
 
 /// The timeout for the TLS handshake and the request headers.
 const BEGIN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -72,7 +75,9 @@ impl Drop for SnapshotUpload {
 #[derive(Debug)]
 pub(crate) struct TargetEtcd {
     image: String,
-    quota: u64,
+    options: Vec<String>,
+    /// The agent's client, which has root's password in a pod of the etcd chart.
+    client: Etcd,
     /// The rollback ID, if the snapshot is staged while etcd is serving.
     rollback: Option<String>,
 }
@@ -102,6 +107,8 @@ enum UploadError {
     OverQuota(#[from] OverQuota),
     #[error("the snapshot is not an etcd database")]
     NoDatabase,
+    #[error("the root password in the Secret must have 1 to 72 bytes of text")]
+    UnusablePassword,
     #[error(transparent)]
     NoRoom(#[from] NoRoom),
     #[error("cannot write the snapshot to the volume: {0}")]
@@ -200,6 +207,7 @@ async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Resp
 fn code(error: &UploadError) -> StatusCode {
     match error {
         UploadError::Busy => StatusCode::CONFLICT,
+        UploadError::UnusablePassword => StatusCode::SERVICE_UNAVAILABLE,
         UploadError::Gone => StatusCode::REQUEST_TIMEOUT,
         UploadError::Damaged(_) | UploadError::TooNew(_) | UploadError::OverQuota(_) | UploadError::NoDatabase => {
             StatusCode::BAD_REQUEST
@@ -273,7 +281,10 @@ async fn write(
         database::revisions(part).ok_or(UploadError::NoDatabase)?;
     }
     database::check_version(part, &expected.etcd.image)?;
-    database::check_quota(part, expected.etcd.quota)?;
+    database::check_quota(part, QUOTA.of(&expected.etcd.options))?;
+    if !stages {
+        set_password(part, &expected.etcd).await?;
+    }
     let mut described = File::create(source_file(&expected.file)).await?;
     described.write_all(source.to_header().as_bytes()).await?;
     described.flush().await?;
@@ -284,6 +295,24 @@ async fn write(
         File::open(folder).await?.sync_all().await?;
     }
     Ok(bytes)
+}
+
+/// Gives root the password in the Secret, if the pod has one.
+async fn set_password(part: &Path, etcd: &TargetEtcd) -> Result<(), UploadError> {
+    let Some(session) = etcd.client.session() else {
+        return Ok(());
+    };
+    let (part, password, options) = (part.to_owned(), session.wanted(), etcd.options.clone());
+    if !LENGTHS.contains(&password.len()) {
+        return Err(UploadError::UnusablePassword);
+    }
+    // The Secret may change before etcd has started.
+    session.accept(&password);
+    let set = tokio::task::spawn_blocking(move || root_user::set_password(&part, &password, &options));
+    set.await.map_err(io::Error::other)?.map_err(|error| match error {
+        BoltError::Corrupt(_) => UploadError::NoDatabase,
+        BoltError::Read(error) | BoltError::Write(error) => UploadError::Disk(error),
+    })
 }
 
 impl Executor {
@@ -316,7 +345,8 @@ impl Executor {
         );
         let etcd = TargetEtcd {
             image: self.ctx.config.etcd_image.clone(),
-            quota: QUOTA.of(&self.ctx.config.options().unwrap_or_default()),
+            options: self.ctx.config.options().unwrap_or_default(),
+            client: self.ctx.etcd.clone(),
             rollback: rollback.map(str::to_owned),
         };
         match SnapshotUpload::open(address, self.ctx.config.certificates.clone(), file, etcd, uploaded).await {
@@ -378,7 +408,8 @@ mod tests {
         // Between the sizes of the two databases that the tests send.
         let etcd = TargetEtcd {
             image: String::new(),
-            quota: 25_000,
+            options: vec![format!("{}=25000", QUOTA.flag)],
+            client: Etcd::default(),
             rollback: rollback.map(str::to_owned),
         };
         let upload = SnapshotUpload::open(free, Certificates::default(), file, etcd, uploaded.clone()).await;

@@ -140,7 +140,8 @@ pub(crate) fn restore_args(
     made: &Path,
     bump: u64,
 ) -> Vec<String> {
-    // An uploaded snapshot has a trailing hash for `etcdutl` to verify. A member's database file has none.
+    // An uploaded snapshot has a trailing hash for `etcdutl` to verify. A member's database file has none, and
+    // neither has a snapshot in which the agent has set root's password.
     let hashed = snapshot.metadata().is_ok_and(|file| file.len() % 512 != 0);
     vec![
         "snapshot".into(),

@@ -4,7 +4,6 @@
 //! must log in with that first, so an agent whose kubelet has a stale Secret cannot undo a change. Nothing here disables
 //! authentication.
 
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -15,6 +14,7 @@ use tokio::time::timeout;
 use super::task::Task;
 use crate::etcd::authentication::{Login, create_agent_user, set_root_password};
 use crate::etcd::{Failure, Session};
+use crate::pod::root_password::{LENGTHS, REJECTED};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
@@ -26,8 +26,6 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The number of consecutive failures that are retried at once, and not reported.
 const FAILURE_THRESHOLD: u32 = 3;
-/// The lengths that etcd can hash with bcrypt.
-const LENGTHS: RangeInclusive<usize> = 1..=72;
 
 /// What an administrator has to correct.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -39,8 +37,8 @@ pub(crate) enum Problem {
     #[error("cannot enable authentication or set the root password: {0}")]
     Failed(Failure),
     #[error(
-        "etcd rejects the root password in the Secret, so members may be unable to join or leave. A changed Secret reaches \
-         this pod within 2 min. If etcd has an older password, as after a restore, set auth.rbac.previousRootPassword to \
+        "{REJECTED}, so members may be unable to join or leave. A changed Secret reaches \
+         this pod within 2 min. If etcd has an older password, set auth.rbac.previousRootPassword to \
          it, or add it to your own Secret under the password's key followed by -previous"
     )]
     Rejected,

@@ -1,6 +1,7 @@
 //! The task against a real etcd, whose folder `MUSTER_ETCD` names. `make users` runs these tests with each minor version.
 
 mod alarms;
+mod restored;
 mod revoked;
 mod world;
 
