@@ -176,7 +176,7 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 		"image.tag=3.5.25-r1":                                                           "image.tag=v3.6.16",
 		"image.tag=v3.4.30":                                                             "from 3.5.11",
 		"extraEnvVars[0].name=ETCD_INITIAL_CLUSTER_STATE":                               "the agent sets",
-		"extraEnvVars[0].name=ETCD_ROOT_PASSWORD":                                       "no flag --root-password",
+		"extraEnvVars[0].name=ETCD_ON_K8S":                                              "no flag --on-k8s",
 		"etcdOptions={--force-new-cluster}":                                             "the agent sets",
 		"replicaCount=10":                                                               "replicaCount",
 		"tls.mode=Secrets":                                                              "set etcd.tls.secretNames.",
@@ -204,11 +204,11 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 	}
 }
 
-func TestThePasswordIsOnlyInItsSecret(t *testing.T) {
+func TestThePasswordIsOnlyInSecrets(t *testing.T) {
 	settings := strings.Fields(password + " " + bucket + " startFromSnapshot.enabled=true")
 	before, after := etcdObjects(t, settings...), etcdObjects(t, append(settings, "auth.rbac.rootPassword=other")...)
 	for name := range before {
-		if differs := asJSON(before[name]) != asJSON(after[name]); differs != (name == "Secret ns/shop-etcd") {
+		if differs := asJSON(before[name]) != asJSON(after[name]); differs != strings.HasPrefix(name, "Secret ") {
 			t.Errorf("%s depends on the password: %t", name, differs)
 		}
 	}

@@ -15,7 +15,7 @@ use muster_api::values::version::{MinorVersion, Version};
 use muster_api::{EtcdClusterStatus, Names};
 
 use self::Kind::{Impossible, Risky, Unhealthy};
-use super::facts::{Change, Found, FoundPod};
+use super::facts::{Change, Found, FoundPod, Lockout};
 use super::votes::Votes;
 
 /// Why the change must not be made.
@@ -54,9 +54,38 @@ impl Refusal {
     }
 }
 
+impl Lockout {
+    fn refusal(self, names: &Names) -> Refusal {
+        match self {
+            Self::LosesSecret => Impossible
+                .because(format!(
+                    "the data on the PVCs needs the root password in Secret {names}, and the new pods would not have it (if \
+                     that password is not in use, delete the Secret). Set auth.rbac.create=true, and copy the password into \
+                     auth.rbac.rootPassword or a Secret of your own"
+                ))
+                .with(Some(Cure::KeepPassword(names.to_string()))),
+            Self::NoPassword => Risky.because(
+                "the Secret in auth.rbac.existingSecret does not exist yet, or has no root password under its key. Create it \
+                 before the upgrade that names it. If the password is a new one, add the present one under the same key \
+                 followed by -previous",
+            ),
+            Self::Rejected => Risky.because(
+                "etcd rejects the root password of the new pods, which need the present one to change it. Add that to their \
+                 Secret under the password's key followed by -previous (by default etcd-root-password-previous), or set \
+                 auth.rbac.previousRootPassword beside rootPassword. If you have just edited the Secret of the running \
+                 pods, wait 2 min instead",
+            ),
+        }
+    }
+}
+
 /// # Errors
 /// The first reason against the change.
 pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
+    // This comes first, so that it is known before the other chart's StatefulSet is deleted.
+    if found.lockout == Some(Lockout::LosesSecret) {
+        return Err(Lockout::LosesSecret.refusal(names));
+    }
     found.fits(names, change).map_err(|cause| Impossible.because(cause))?;
     found.keeps_storage(change)?;
     found.takes_version(change)?;
@@ -84,6 +113,9 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
             "authentication would stay enabled, and the agents would have no password: keep auth.rbac.create, or run \
              `etcdctl --user root:PASSWORD auth disable` after the upgrade",
         ));
+    }
+    if let Some(lockout) = found.lockout {
+        return Err(lockout.refusal(names));
     }
     // A parent chart must be able to ship its own changes at any time.
     if !found.replaces_pods(change) && change.replicas == replicas {

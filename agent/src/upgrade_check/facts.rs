@@ -1,6 +1,7 @@
 //! What the check knows: the release that Helm is about to apply, and the cluster as it is.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use clap::Args;
 use muster_api::Names;
@@ -8,6 +9,8 @@ use muster_api::gate::{PodFacts, PvcFacts};
 use muster_api::protocol::birth::{BirthRecord, Founding};
 use muster_api::protocol::status_report::{Quorum, SeatPhase, StatusReport};
 use muster_api::values::version::Version;
+
+use crate::pod::root_password::REJECTED;
 
 /// The release that Helm is about to apply.
 #[derive(Debug, Clone, Args)]
@@ -50,6 +53,18 @@ pub(super) struct Found {
     pub(super) record: Option<BirthRecord>,
     pub(super) pods: BTreeMap<u32, FoundPod>,
     pub(super) pvcs: BTreeMap<u32, PvcFacts>,
+    pub(super) lockout: Option<Lockout>,
+}
+
+/// Why the new pods could not log in to etcd.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lockout {
+    /// They would lack the password in another chart's Secret.
+    LosesSecret,
+    /// Their Secret or its key does not exist.
+    NoPassword,
+    /// etcd rejects their password, and the previous one too.
+    Rejected,
 }
 
 /// The StatefulSet.
@@ -85,6 +100,7 @@ pub(super) struct FoundPod {
     /// The etcd version in its image's tag.
     pub(super) version: Option<Version>,
     pub(super) has_password: bool,
+    pub(super) address: Option<IpAddr>,
     /// `None` if its agent does not respond.
     pub(super) report: Option<StatusReport>,
 }
@@ -154,6 +170,24 @@ impl Found {
     pub(super) fn serves(&self, seat: u32) -> bool {
         let is_up = |pod: &FoundPod| pod.facts.ready && !pod.facts.terminating && pod.has_leader();
         self.pods.get(&seat).is_some_and(|pod| is_up(pod) && pod.votes())
+    }
+
+    pub(super) fn serving(&self) -> impl Iterator<Item = &FoundPod> {
+        self.pods
+            .iter()
+            .filter(|(seat, _)| self.serves(**seat))
+            .map(|(_, pod)| pod)
+    }
+
+    /// Whether the release replaces agents that can log in. They keep etcd's present password only in memory.
+    pub(super) fn risks_login(&self, change: &Change) -> bool {
+        let is_locked_out = |pod: &FoundPod| pod.report.as_ref().is_some_and(|it| it.why.starts_with(REJECTED));
+        self.replaces_pods(change) && self.serving().any(|pod| pod.has_password && !is_locked_out(pod))
+    }
+
+    /// Whether the PVCs are those of another chart, whose StatefulSet may be deleted already.
+    pub(super) fn has_foreign_data(&self) -> bool {
+        self.record.is_none() && !self.pvcs.is_empty() && (self.is_foreign || self.set.is_none())
     }
 
     /// Why a seat does not serve, as a clause.

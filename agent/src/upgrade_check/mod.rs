@@ -1,23 +1,26 @@
 //! The hook of the etcd chart: refuses a Helm upgrade or rollback that would cost the quorum or data.
 //!
 //! Without the operator, Kubernetes replaces the pods. It starts with the highest one even while another is down, and ignores the
-//! PodDisruptionBudget. `read` gathers the facts, and the pure `decide` judges them. If a release is to cure an outage,
-//! `restart` deletes the pods that would keep it from taking effect.
+//! PodDisruptionBudget. `read` and `password` gather the facts, and the pure `decide` judges them. If a release is to cure an
+//! outage, `restart` deletes the pods that would keep it from taking effect.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use kube::Client;
 use muster_api::Names;
 use muster_api::reasons::cure::{Installer, Site, Step};
 
 use self::decide::{Kind, decide, pods_to_restart};
-use self::facts::Change;
+use self::facts::{Change, Found};
+use self::password::Credentials;
 use crate::kubernetes::{ApiClock, connect};
 use crate::net::request_counts::RequestCounts;
 
 mod decide;
 mod facts;
+mod password;
 mod read;
 mod restart;
 #[cfg(test)]
@@ -42,9 +45,22 @@ pub(crate) struct UpgradeCheck {
     timeout: u64,
     #[command(flatten)]
     change: Change,
+    #[command(flatten)]
+    credentials: Credentials,
 }
 
 impl UpgradeCheck {
+    async fn read(&self, client: &Client, names: &Names) -> anyhow::Result<Found> {
+        let found = read::cluster(client, names).await?;
+        let lockout = self.credentials.lockout(client, names, &found, &self.change).await?;
+        // A login can take seconds, and the quorum must be judged as it is now.
+        let found = match found.risks_login(&self.change) {
+            true => read::cluster(client, names).await?,
+            false => found,
+        };
+        Ok(Found { lockout, ..found })
+    }
+
     /// Checks the cluster until it can take the change, and prints the result.
     ///
     /// # Errors
@@ -61,7 +77,7 @@ impl UpgradeCheck {
         let mut down_since = None;
         let refusal = loop {
             let since = down_since.take().unwrap_or_else(Instant::now);
-            let verdict = match read::cluster(&client, &names).await {
+            let verdict = match self.read(&client, &names).await {
                 Ok(found) => decide(&names, &found, &self.change).map(|()| found),
                 Err(error) => Err(Kind::Unhealthy.because(format!("cannot read the objects of {names}: {error:#}"))),
             };

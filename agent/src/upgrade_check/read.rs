@@ -2,7 +2,7 @@
 //!
 //! The objects stay untyped: the code to decode a pod would be in every agent.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use futures::future::try_join_all;
@@ -121,6 +121,7 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
             .as_str()
             .and_then(Version::of_image),
         has_password: !named(&spec["volumes"], PASSWORD_VOLUME).is_null(),
+        address: address(pod),
         facts: PodFacts {
             uid: pod.uid().unwrap_or_default(),
             scheduled: pod.data["spec"]["nodeName"].is_string(),
@@ -141,8 +142,12 @@ fn named<'a>(list: &'a Value, name: &str) -> &'a Value {
     entries.find(|entry| entry["name"] == name).unwrap_or(&Value::Null)
 }
 
+fn address(pod: &DynamicObject) -> Option<IpAddr> {
+    pod.data["status"]["podIP"].as_str()?.parse().ok()
+}
+
 async fn report(pod: &DynamicObject) -> Option<StatusReport> {
-    let address = SocketAddr::new(pod.data["status"]["podIP"].as_str()?.parse().ok()?, AGENT_PORT);
+    let address = SocketAddr::new(address(pod)?, AGENT_PORT);
     let response = http_get(address, "/status", REPORT_TIMEOUT).await.ok()?;
     let report: StatusReport = serde_json::from_slice(response.body()).ok()?;
     // Another pod may have the address by now.

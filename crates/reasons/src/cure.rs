@@ -111,6 +111,8 @@ pub enum Cure {
     SendSnapshot,
     /// Start a new cluster from copied volumes.
     AdoptCopy,
+    /// Go on using the Secret with this name, in which another chart has put root's password.
+    KeepPassword(String),
     /// Apply a pod template while Kubernetes' own rollout is paused, and resume that once it is safe.
     PauseRollout {
         /// The replicas after the change.
@@ -149,6 +151,8 @@ pub enum Step {
     DeleteStatefulSet,
     /// Delete the birth record.
     DeleteBirthRecord,
+    /// Keep Helm and Argo CD from deleting the Secret with the cluster's name.
+    KeepSecret,
     /// Delete these pods.
     DeletePods(Vec<u32>),
     /// Delete these PVCs.
@@ -194,6 +198,7 @@ impl Cure {
                 let (setting, also) = (Setting::Adoption.name(installer), installer.choose("", copied, copied));
                 format!("start a new cluster from this data with {setting}{also}")
             }
+            Self::KeepPassword(secret) => format!("keep that Secret, with auth.rbac.create=true and auth.rbac.existingSecret={secret}"),
             Self::PauseRollout { first, .. } if first.is_empty() => "pause the rollout until the scale-down is done".into(),
             Self::PauseRollout { .. } => "if this change is the repair, give it to the failing pods first".into(),
             Self::ScaleLater(replicas) => {
@@ -239,6 +244,7 @@ impl Cure {
                 Step::DeletePvcs(seats.clone()),
                 Step::Apply,
             ],
+            Self::KeepPassword(_) => vec![Step::KeepSecret, Step::Apply],
             Self::StartAgain => vec![Step::DeleteStatefulSet, Step::DeleteBirthRecord, Step::Apply],
             Self::NewPvc(seat) if installer == Installer::Operator => vec![Step::Replace(*seat)],
             Self::NewPvc(seat) => Self::RecreatePvcs(vec![*seat]).steps(installer),
@@ -297,6 +303,9 @@ impl Step {
             Self::OrphanPods => format!("delete statefulset {name} --cascade=orphan"),
             Self::DeleteStatefulSet => format!("delete statefulset {name} --cascade=foreground"),
             Self::DeleteBirthRecord => format!("delete configmap {name}-birth"),
+            Self::KeepSecret => format!(
+                "annotate secret {name} --overwrite helm.sh/resource-policy=keep argocd.argoproj.io/sync-options=Prune=false"
+            ),
             Self::DeletePods(seats) => format!("delete pod {} --ignore-not-found", list("", seats)),
             Self::DeletePvcs(seats) => format!("delete pvc {}", list("data-", seats)),
             Self::AwaitReady(seats) => {

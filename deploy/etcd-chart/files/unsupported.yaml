@@ -1,14 +1,12 @@
 # Values of Bitnami's chart that ask for something that this chart does not do. A value passes if it is empty, false, or equal to
 # `only`. An entry applies only while the value under `when` is set, and the one under `unless` is not. VALUES. is the prefix in a parent.
+# A refusal advises turning the value off, unless that would admit more clients: then `set` has the settings.
 
 refused:
-  - values: [auth.rbac.allowNoneAuthentication]
-    only: true
-    unless: auth.rbac.create
-    instead: It is accepted if you also set VALUES.auth.rbac.create, with a password.
   - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication]
     unless: tls.mode
-    instead: It is accepted if you also set VALUES.tls.mode to CertManager or Secrets, which secures clients and peers.
+    instead: It is accepted if you also set VALUES.tls.mode to CertManager or Secrets, which demands certificates from clients and peers.
+    set: VALUES.tls.mode=CertManager,VALUES.tls.issuerRef.name=NAME
   - values: [disasterRecovery.cronjob.command]
     when: disasterRecovery.enabled
     instead: The CronJob runs muster-backup, which can also upload to disasterRecovery.url.
@@ -17,7 +15,7 @@ refused:
     when: disasterRecovery.enabled
     instead: Choose the folder with disasterRecovery.pvc.subPath.
   - values: [configuration, existingConfigmap, extraEnvVarsCM, extraEnvVarsSecret, command, args, maxProcs]
-    instead: Put the settings into extraEnvVars or etcdOptions.
+    instead: Put the settings into extraEnvVars or etcdOptions, and a root password into auth.rbac.
   - values: [lifecycleHooks, customLivenessProbe, customReadinessProbe, customStartupProbe, diagnosticMode.enabled, shareProcessNamespace]
     instead: The agent starts, probes and stops etcd.
   - values: [extraVolumeClaimTemplates]
@@ -56,7 +54,7 @@ refused:
   - values: [service.peerPort, service.ports.peer, containerPorts.peer]
     only: 2380
     instead: The peer port cannot change.
-  - values: [service.enabled, serviceAccount.create]
+  - values: [service.enabled]
     only: true
     instead: The agents need this object.
   - values: [service.clusterIP, service.loadBalancerIP, service.externalIPs, service.extraPorts, service.clientPortNameOverride,
@@ -109,6 +107,9 @@ warned:
   - values: [auth.client.certKeyFilename, auth.peer.certKeyFilename]
     only: key.pem
     instead: *certificates
+  - values: [serviceAccount.create]
+    only: true
+    instead: The agents need a ServiceAccount of their own, so the chart creates NAME-agent.
   - values: [automountServiceAccountToken, serviceAccount.automountServiceAccountToken]
     instead: Only the agent's container gets a token.
   - values: [livenessProbe, readinessProbe, startupProbe]

@@ -22,7 +22,7 @@ Applies files/unsupported.yaml. It prints no value, because some are passwords.
 {{- $text := include "muster-etcd.valueAt" (list $ $path) }}
 {{- if has $text (ternary $off (list "" $only) (empty $only)) }}
 {{- else if eq $outcome "refused" }}
-REFUSED: VALUES.{{ $path }} is not supported{{ with $only }}, except as {{ . }}{{ end }}. {{ $entry.instead }} To continue, set VALUES.{{ $path }}={{ $only | default (ternary "false" "null" (eq $text "true")) }}
+REFUSED: VALUES.{{ $path }} is not supported{{ with $only }}, except as {{ . }}{{ end }}. {{ $entry.instead }} To continue, set {{ $entry.set | default (printf "VALUES.%s=%s" $path ($only | default (ternary "false" "null" (eq $text "true")))) }}
 {{- else }}
 WARNING: VALUES.{{ $path }} is ignored. {{ $entry.instead }}
 {{- end }}
@@ -100,6 +100,13 @@ REFUSED: VALUES.volumePermissions.image.repository is {{ .image.repository }}, b
 {{- range .Values.extraEnvVars }}
 {{- $flag := include "muster-etcd.flagOf" .name }}
 {{- if not $flag }}
+{{- else if and (hasPrefix "root-password" $flag) (or .value .valueFrom) }}
+REFUSED: VALUES.extraEnvVars has {{ .name }}, which only Bitnami's scripts read. To keep that password, use `--set VALUES.auth.rbac.create=true,
+{{- with (.valueFrom).secretKeyRef }}VALUES.auth.rbac.existingSecret={{ .name }},VALUES.auth.rbac.existingSecretPasswordKey={{ .key }}
+{{- else }}VALUES.auth.rbac.rootPassword=PASSWORD{{ if $.Values.auth.rbac.existingSecret }},VALUES.auth.rbac.existingSecret=null{{ end }}
+{{- end }}` in place of the variable.
+{{- else if and (hasSuffix "client-cert-auth" $flag) (eq $.Values.tls.mode "Disabled") (ne (toString .value) "false") }}
+REFUSED: VALUES.extraEnvVars has {{ .name }}, which the agent sets. To go on demanding certificates, use VALUES.tls.mode in place of the variable.
 {{- else if regexMatch $table.owned (print "--" $flag) }}
 REFUSED: VALUES.extraEnvVars has {{ .name }}, which the agent sets. Write the list without it.
 {{- else if not (has $flag $table.known) }}

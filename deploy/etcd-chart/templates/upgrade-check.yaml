@@ -7,6 +7,7 @@ The check has its own account, because the release may not have the agents' yet.
 {{- $etcd := include "muster-etcd.etcd" . | fromJson }}
 {{- $pod := include "muster-etcd.pod" . }}
 {{- $agent := last (fromJson $pod).spec.initContainers }}
+{{- $credentials := include "muster-etcd.checkCredentials" . | fromJson }}
 {{- /* To end an outage, the check deletes the StatefulSet and its pods. */}}
 {{- define "muster-etcd.checkMetadata" -}}
 name: {{ include "muster-etcd.name" . }}-check
@@ -18,6 +19,15 @@ annotations:
   {{- end }}
   helm.sh/hook: {{ ternary "pre-rollback" "pre-upgrade,pre-rollback" .Values.upgradeCheck.override }}
   helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- end }}
+{{- /* The release's own Secret still has the old password while the check runs. */}}
+{{- if and .Values.auth.rbac.create (not .Values.auth.rbac.existingSecret) }}
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "muster-etcd.checkMetadata" . | nindent 2 }}
+data: {{ include "muster-etcd.passwordData" . }}
+---
 {{- end }}
 apiVersion: v1
 kind: ServiceAccount
@@ -41,6 +51,13 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ $name }}-birth]
     verbs: [get]
+  {{- /* A move deletes Bitnami's Secret even if adoptVolumes is forgotten. */}}
+  {{- if or .Values.adoptVolumes .Values.bitnamiLabels }}
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ quote $name }}]
+    verbs: [get]
+  {{- end }}
   - apiGroups: [""]
     resources: [pods]
     resourceNames: [{{ range until 9 }}{{ $name }}-{{ . }}, {{ end }}]
@@ -85,6 +102,7 @@ spec:
     spec:
       {{- include "muster-etcd.hookPod" . | nindent 6 }}
       serviceAccountName: {{ $name }}-check
+      volumes: {{ toJson $credentials.volumes }}
       containers:
         - name: check
           image: {{ quote $agent.image }}
@@ -107,6 +125,8 @@ spec:
             {{- range $etcd.options }}
             - {{ printf "--etcd-option=%s" . | quote }}
             {{- end }}
+          env: {{ toJson $credentials.env }}
+          volumeMounts: {{ toJson $credentials.volumeMounts }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources: {{ toJson $agent.resources }}
           securityContext: {{ toJson $agent.securityContext }}

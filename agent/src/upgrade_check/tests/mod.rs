@@ -9,6 +9,7 @@ use super::decide::*;
 use super::facts::*;
 
 mod dead_ends;
+mod password;
 mod world;
 
 /// A healthy cluster, and a release that changes nothing.
@@ -57,6 +58,7 @@ fn healthy(replicas: u32) -> Case {
                 ..FoundSet::default()
             }),
             is_foreign: false,
+            lockout: None,
             record: Some(BirthRecord::formed("", HexId(7)).with_peer_service(&names())),
             pods: (0..replicas).map(|seat| (seat, pod(seat))).collect(),
             pvcs: (0..replicas).map(|seat| (seat, pvc.clone())).collect(),

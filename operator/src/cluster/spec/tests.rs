@@ -177,6 +177,7 @@ fn what_belongs_to_muster_is_not_added_to_pods() {
     for (containers, volume, word) in [
         (vec![], "data", "volume name data"),
         (vec![container("agent", &[])], "more", "spec.agent"),
+        (vec![container("etcd", &["ETCD_ROOT_PASSWORD"])], "more", "spec.auth"),
         (
             vec![container("etcd", &["ETCD_FORCE_NEW_CLUSTER"])],
             "more",
