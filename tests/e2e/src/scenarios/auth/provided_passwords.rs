@@ -16,7 +16,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     "root and a user take their passwords from another Secret, which is missing at first, then changes, and is never written",
     provided
 )
-.within(900)];
+.within(900), scenario!(Hard, "password-renamed", "root gets the new password of a newly named Secret", renamed).within(600)];
 
 async fn provided(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo").with_tls();
@@ -50,6 +50,24 @@ async fn provided(cx: &Ctx) -> Result<()> {
         cx.kubectl.get("secret/demo-etcd-root").await?.is_none(),
         "a password was generated"
     );
+    Ok(())
+}
+
+async fn renamed(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo").with_tls();
+    for round in ["first", "second"] {
+        cx.step(format!("the {round} Secret"));
+        secret(cx, round, &json!({ "root": format!("root-{round}") })).await?;
+        let mut manifest = demo.manifest(1);
+        manifest["spec"]["auth"] = json!({ "enabled": true, "rootPasswordFrom": { "name": round, "key": "root" } });
+        cx.kubectl.apply(&manifest).await?;
+        auth_settled(&demo, true).await?;
+        until_every("the password to be in force", secs(400), secs(3), async || {
+            log_in(&demo, "root", round).await
+        })
+        .await?;
+    }
+    ensure!(log_in(&demo, "root", "first").await.is_err(), "the old password works");
     Ok(())
 }
 

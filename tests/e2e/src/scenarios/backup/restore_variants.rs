@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
@@ -25,7 +25,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "restore-users",
-        "a verified snapshot with users: the new cluster has them, and its agents can authenticate",
+        "a verified snapshot with users: the new cluster has them, and root has the new password",
         users
     )
     .every_version(),
@@ -120,13 +120,7 @@ async fn users(cx: &Ctx) -> Result<()> {
         .run_line("exec demo-0 -c etcd -- etcdctl user add somebody:secret")
         .await?;
     back_up(cx).await?;
-    // The step from docs/guides/restore.md.
-    let password = cx.kubectl.get("secret/demo-etcd-root").await?.context("no password")?;
-    cx.kubectl
-        .apply(&json!({
-            "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "copy-etcd-root" }, "data": password["data"],
-        }))
-        .await?;
+    secret(cx, "copy-etcd-root", &json!({ "password": "another" })).await?;
     let mut manifest = with_users(copy.manifest(3));
     manifest["spec"]["bootstrap"] = json!({ "restore": { "backupName": "once" } });
     cx.step("kubectl apply another cluster with its users");
@@ -134,7 +128,10 @@ async fn users(cx: &Ctx) -> Result<()> {
     copy.converged(3, secs(240)).await?;
     auth_settled(&copy, true).await?;
     copy.check_data("before").await?;
-    let known = cx.kubectl.run_line("exec copy-0 -c etcd -- etcdctl user list").await?;
+    let known = cx
+        .kubectl
+        .run_line("exec copy-0 -c etcd -- etcdctl --dial-timeout 10s --user root:another user list")
+        .await?;
     ensure!(known.contains("somebody"), "{known}");
     Ok(())
 }

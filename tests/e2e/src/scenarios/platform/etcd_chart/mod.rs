@@ -49,8 +49,10 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-one-crashes", "the check's commands give a crashing member more memory while the others serve", corrections::one_crashes).needs(&[Tool::Helm]).within(900),
     scenario!(Hard, "chart-never-started", "the check's commands correct a missing StorageClass, and then ephemeral pods that find no node", corrections::never_started).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-copied", "the agent's advice starts a new cluster from another namespace's volumes", corrections::copied_namespace).needs(&[Tool::Helm]).within(600),
-    scenario!(Hard, "chart-snapshots-pvc", "snapshots on a PVC: a new release restores the latest one, and another a file from etcdctl", snapshots_on_pvc::run).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-snapshots-pvc", "snapshots on a PVC: a new release restores the latest one, and another a file from etcdctl, but only once", snapshots_on_pvc::run).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-password", "a password is turned on and changed; an empty store; a snapshot with the old password", password::run).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
+    scenario!(Hard, "chart-password-lost", "the password is lost with the namespace, and a restore gives root the new one", password::lost).needs(&[Tool::Helm, Tool::Versitygw]).within(600),
+    scenario!(Hard, "chart-password-renamed", "a new password in a new Secret is refused until that has the previous one too", password::renamed).needs(&[Tool::Helm, Tool::Versitygw]).within(600),
     scenario!(Hard, "chart-flux", "Flux's helm-controller installs, upgrades, remediates a refused upgrade, and uninstalls", flux::run).needs(&[Tool::HelmController]).within(1_200),
     scenario!(
         Hard,
@@ -64,7 +66,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "chart-adopts",
-        "an upgrade over another chart's StatefulSet is refused; without it, the etcd chart starts from its PVCs and password; a rollback to it; a new PVC template",
+        "an upgrade over another chart's StatefulSet is refused, and so is one that loses its Secret; the etcd chart starts from its PVCs and password; a rollback to it; a new PVC template",
         adopts
     )
     .needs(&[Tool::Helm])
@@ -225,6 +227,9 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
     let (cluster, first) = (release.cluster, release.scale(3).await?);
     let writer = Writer::start(&cluster).await?;
     release.helm.run("test", &[]).await?;
+    let both = format!("etcd.auth.rbac.rootPassword=third-secret,{FLAG}");
+    let upgraded = release.helm("upgrade", &both, false).await;
+    release.was_refused(upgraded, "etcd rejects the root password").await?;
     release.change_flag().await?;
     Plugin::new(cx)?.tell("snapshot shop-etcd saved.db").await?;
     release.helm("upgrade", &outages::store(cx).await?, true).await?;
@@ -241,7 +246,7 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
 }
 
 async fn adopts(cx: &Ctx) -> Result<()> {
-    let release = Release::new(cx, &["etcd.bitnamiLabels=true"]).await?;
+    let mut release = Release::new(cx, &["etcd.bitnamiLabels=true"]).await?;
     other_chart(&release.cluster).await?.apply("install", &[]).await?;
     release.cluster.converged(3, secs(120)).await?;
     release.cluster.put_data("before").await?;
@@ -250,16 +255,18 @@ async fn adopts(cx: &Ctx) -> Result<()> {
             .run_line(&format!("exec shop-etcd-0 -- etcdctl {line}"))
             .await?;
     }
-    let mut release = release.with_password("first-secret");
+    release.cluster = release.cluster.with_password("first-secret");
     let cluster = release.cluster;
-    let upgraded = release.helm("upgrade", "etcd.adoptVolumes=true", false).await;
+    let values = "etcd.adoptVolumes=true,etcd.auth.rbac.create=true,etcd.auth.rbac.rootPassword=first-secret";
+    let upgraded = release.helm("upgrade", values, false).await;
     release.was_refused(upgraded, "belong to another chart").await?;
 
     cx.kubectl
         .run_line("delete statefulset shop-etcd --cascade=foreground")
         .await?;
     cx.watch.given_up(cluster.name());
-    let adopted = release.upgrade("etcd.adoptVolumes=true", 3).await?;
+    password::keep_other_secret(&mut release).await?;
+    let adopted = release.upgrade("", 3).await?;
     cluster.check_data("before").await?;
     cx.step("helm rollback to the other chart");
     ensure!(
@@ -303,7 +310,11 @@ async fn other_chart(cluster: &Cluster<'_>) -> Result<Helm> {
         folder.join("Chart.yaml"),
         "{apiVersion: v2, name: etcd, version: 12.0.0}",
     )?;
-    for (at, mut object) in plain::of_chart(cluster)?.into_iter().enumerate() {
+    let secret = json!({
+        "apiVersion": "v1", "kind": "Secret", "metadata": { "name": "shop-etcd" },
+        "stringData": { "etcd-root-password": "first-secret" },
+    });
+    for (at, mut object) in plain::of_chart(cluster)?.into_iter().chain([secret]).enumerate() {
         if object["kind"] == "Service" {
             object["spec"]["selector"] =
                 json!({ "app.kubernetes.io/instance": "shop", "app.kubernetes.io/component": "etcd" });

@@ -1,6 +1,6 @@
-//! The life of a root password without TLS: it is turned on, changed, and brought back by a restore.
+//! The life of a root password without TLS: it is turned on, changed, moved to another Secret, and lost.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
 use super::outages::{lose_everything, save, store};
@@ -47,7 +47,7 @@ pub(super) async fn run(cx: &Ctx) -> Result<()> {
     restore(release).await
 }
 
-/// An unreadable or empty store starts nothing. The snapshot then brings the first password back, which the agents do not know.
+/// An unreadable or empty store starts nothing. The snapshot has the first password, and root gets the second.
 async fn restore(mut release: Release<'_>) -> Result<()> {
     let (cluster, cx) = (release.cluster, release.cluster.cx);
     lose_everything(cx).await?;
@@ -65,19 +65,93 @@ async fn restore(mut release: Release<'_>) -> Result<()> {
         "an empty cluster serves"
     );
 
-    release.helm("upgrade", "", false).await?;
-    logs(cx, "shop-etcd-0 -c agent", "set auth.rbac.previousRootPassword").await?;
-    cluster
-        .with_password("first-secret")
-        .client()
-        .await?
-        .put("served", "", None)
-        .await?;
+    release.upgrade("", 2).await?;
     needs_password(cx).await?;
-    release
-        .upgrade("etcd.auth.rbac.previousRootPassword=first-secret", 2)
-        .await?;
     cluster.check_data("before").await
+}
+
+/// Creates a Secret as the guide does, and names it in the values.
+async fn with_secret<'a>(mut release: Release<'a>, name: &str, password: &'a str) -> Result<Release<'a>> {
+    secret(release.cluster.cx, name, &json!({ "etcd-root-password": password })).await?;
+    release.values.push(format!(
+        "etcd.auth.rbac.create=true,etcd.auth.rbac.existingSecret={name}"
+    ));
+    release.cluster = release.cluster.with_password(password);
+    Ok(release)
+}
+
+/// The password is lost with the namespace, and the same commands make another one.
+pub(super) async fn lost(cx: &Ctx) -> Result<()> {
+    let release = Release::new(cx, &[&store(cx).await?]).await?;
+    let release = with_secret(release, "root", "first-secret").await?;
+    release.install().await?;
+    release.cluster.put_data("before").await?;
+    save(cx, "before").await?;
+    lose_everything(cx).await?;
+
+    let release = with_secret(release, "root", "second-secret").await?;
+    let cluster = release.cluster;
+    release
+        .helm("install", "etcd.startFromSnapshot.enabled=true", false)
+        .await?;
+    until("the first member", secs(180), async || {
+        ensure!(cluster.pod(0).await?.ready, "it is not ready");
+        Ok(())
+    })
+    .await?;
+    needs_password(cx).await?;
+    let as_root = "exec shop-etcd-0 -c etcd -- /run/muster/muster-agent etcdctl get key";
+    cx.kubectl.run_line(as_root).await?;
+    cluster.converged(3, secs(180)).await?;
+    cluster.check_data("before").await?;
+    save(cx, "after").await.map(drop)
+}
+
+/// A new password comes in a new Secret, as immutable or generated Secrets require.
+pub(super) async fn renamed(cx: &Ctx) -> Result<()> {
+    let release = Release::new(cx, &[&store(cx).await?]).await?;
+    let release = with_secret(release, "root-1", "first-secret").await?;
+    let (first, pods) = (release.install().await?, release.cluster.uids().await?);
+    release.cluster.put_data("before").await?;
+
+    let mut release = with_secret(release, "root-2", "second-secret").await?;
+    for (more, words) in [
+        ("", "etcd-root-password-previous"),
+        ("etcd.auth.rbac.existingSecret=absent", "does not exist yet"),
+        (
+            "etcd.auth.rbac.existingSecret=,etcd.auth.rbac.rootPassword=other",
+            "previousRootPassword",
+        ),
+    ] {
+        let upgraded = release.helm("upgrade", more, false).await;
+        release.was_refused(upgraded, words).await?;
+    }
+    ensure!(release.cluster.uids().await? == pods, "pods were replaced");
+
+    let both = json!({ "etcd-root-password": "second-secret", "etcd-root-password-previous": "first-secret" });
+    secret(cx, "root-2", &both).await?;
+    let last = release.upgrade("", 3).await?;
+    ensure!(last == first, "{first:?} became {last:?}");
+    release.cluster.check_data("before").await?;
+    save(cx, "once").await?;
+    let rolled_back = release.helm.run("rollback", &["1"]).await;
+    release.was_refused(rolled_back, "etcd rejects the root password").await
+}
+
+/// Tries to move without the password in the other chart's Secret, and then follows the check's advice.
+pub(super) async fn keep_other_secret(release: &mut Release<'_>) -> Result<()> {
+    let cx = release.cluster.cx;
+    let named = "etcd.auth.rbac.create=true,etcd.auth.rbac.existingSecret=shop-etcd";
+    for values in ["etcd.adoptVolumes=true", named] {
+        release.values.push(values.into());
+        let upgraded = release.helm("upgrade", "", false).await;
+        release
+            .was_refused(upgraded, "auth.rbac.existingSecret=shop-etcd")
+            .await?;
+    }
+    let log = cx.kubectl.run_line("logs job/shop-etcd-check").await?;
+    let command = log.split('`').find_map(|it| it.strip_prefix("kubectl "));
+    cx.kubectl.run_line(command.context("no command")?).await.map(drop)
 }
 
 async fn needs_password(cx: &Ctx) -> Result<()> {
