@@ -3,6 +3,7 @@
 mod causes;
 mod continuous;
 mod cut_connection;
+mod full_store;
 mod injected_sidecars;
 mod job_limits;
 mod killed_jobs;
@@ -36,4 +37,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     rollback::SCENARIOS,
     revision_scale::SCENARIOS,
     causes::SCENARIOS,
+    full_store::SCENARIOS,
 ];

@@ -3,15 +3,14 @@
 use anyhow::{Context as _, Result, ensure};
 use muster_bolt::sha256::Sha256;
 use serde_json::{Value, json};
-use tokio::process::Command;
 
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::procs;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups::{back_up, fill};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::apply_version;
+use crate::scenarios::shared::volumes::{folder_of, volume_shell};
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
@@ -58,18 +57,7 @@ async fn too_small(plugin: &Plugin<'_>, cx: &Ctx, from_file: &Value) -> Result<(
     let small = begin(cx, "small", VERSION, from_file).await?;
     waits(&small, "to be uploaded").await?;
     // The test cluster's volumes are folders on one disk. This one becomes a tmpfs with the same contents.
-    let folder = folder_of(cx, "data-small-0").await?;
-    let node = format!("--hostname-override={}", small.pod(0).await?.node.context("no node")?);
-    let kubelet = procs::appears("the kubelet", secs(5), |process| process.command.contains(&node)).await?;
-    let mounts = format!("--mount={}", kubelet.folder().join("ns/mnt").display());
-    let on_node = move |script: &str| {
-        let mut command = Command::new("nsenter");
-        command.args([&mounts, "sh", "-ec", script, "sh", &folder]);
-        async move {
-            ensure!(command.status().await?.success(), "{command:?} failed");
-            Ok(())
-        }
-    };
+    let on_node = volume_shell(cx, "data-small-0", &small.pod(0).await?.node.context("no node")?).await?;
     // A pod that uses the folder would remove the mount when it terminates.
     small.scale(0, By::Patch).await?;
     on_node(r#"cd "$1"; mount -t tmpfs -o size=10m tmpfs "$1"; cp -a . "$1""#).await?;
@@ -141,13 +129,4 @@ fn junk(snapshot: &[u8]) -> Result<Vec<u8>> {
         bytes.push(u8::from_str_radix(str::from_utf8(digits)?, 16)?);
     }
     Ok(bytes)
-}
-
-/// The folder of a PVC's volume on this machine.
-async fn folder_of(cx: &Ctx, claim: &str) -> Result<String> {
-    let volume = cx.kubectl.volume_of(claim).await?;
-    Ok(volume["spec"]["local"]["path"]
-        .as_str()
-        .context("no local volume")?
-        .to_owned())
 }

@@ -8,8 +8,8 @@ use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::backups::fill;
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{
-    apply_restore, back_up, condition, cut_off, delete, delete_with_volumes, discard, has_event, latest_of, patch,
-    ready, reason, revision, run_offered, status, store, without_quorum,
+    apply_restore, back_up, condition, confirm_restore, cut_off, delete, delete_with_volumes, discard, has_event,
+    latest_of, patch, ready, reason, revision, run_offered, status, store, without_quorum,
 };
 use crate::scenarios::shared::volumes::delete_volumes;
 use crate::wait::secs;
@@ -49,7 +49,37 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "a database above the quota is refused before it serves, and restored once the quota is raised",
         over_quota
     ),
+    scenario!(
+        Hard,
+        "restore-left-over",
+        "a key stays in the manifest until the next disaster: the restore waits and names both snapshots, and its command confirms it",
+        left_over
+    ),
 ];
+
+async fn left_over(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo");
+    demo.create(1).await?;
+    demo.put_data("january").await?;
+    let january = back_up(&demo, "january").await?;
+    let restore = json!({ "store": store(), "key": january["key"] });
+    discard(&demo).await?;
+    apply_restore(&demo, 1, &restore).await?;
+    ready(&demo, 1).await?;
+    demo.put_data("june").await?;
+    let june = back_up(&demo, "june").await?;
+
+    discard(&demo).await?;
+    apply_restore(&demo, 1, &restore).await?;
+    let said = confirm_restore(&demo).await?;
+    for snapshot in [&january, &june] {
+        ensure!(said.contains(snapshot["key"].as_str().context("no key")?), "{said}");
+    }
+    cx.note(said);
+    let source = ready(&demo, 1).await?["restoredFrom"].take();
+    ensure!(source["key"] == january["key"], "{source}");
+    demo.check_data("january").await
+}
 
 async fn ambiguous(cx: &Ctx) -> Result<()> {
     let (demo, copy) = (cx.cluster("demo"), cx.cluster("copy"));

@@ -58,6 +58,21 @@ pub(crate) async fn completed(cx: &Ctx, backup: &str) -> Result<Value> {
     .await
 }
 
+/// Runs a CronJob once, and returns the key of its snapshot.
+pub(crate) async fn run_schedule(cx: &Ctx, cron_job: &str, job: &str) -> Result<String> {
+    cx.kubectl
+        .run_line(&format!("create job {job} --from=cronjob/{cron_job}"))
+        .await?;
+    let waited = cx
+        .kubectl
+        .run_line(&format!("wait job/{job} --for=condition=Complete --timeout=90s"))
+        .await;
+    let log = cx.kubectl.run_line(&format!("logs --selector job-name={job}")).await?;
+    waited.with_context(|| log.clone())?;
+    let key = log.split_once(" saved ").and_then(|(_, rest)| rest.split_once(':'));
+    key.map(|(key, _)| key.to_owned()).context(log)
+}
+
 pub(crate) fn object(kind: &str, name: &str, spec: Value) -> Value {
     json!({ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": kind, "metadata": { "name": name }, "spec": spec })
 }

@@ -80,6 +80,17 @@ pub(crate) async fn run_offered(cx: &Ctx, message: &str) -> Result<()> {
     cx.kubectl.run_line(&command).await.map(drop)
 }
 
+/// Waits until a restore asks whether its source is left over, and confirms it with the command in the message. Returns the message.
+pub(crate) async fn confirm_restore(cluster: &Cluster<'_>) -> Result<String> {
+    let said = cluster.says("Ready", "may be left over", secs(90)).await?;
+    run_offered(
+        cluster.cx,
+        said.split('`').nth(1).context("the message has no command")?,
+    )
+    .await?;
+    Ok(said)
+}
+
 /// The arguments of the kubectl command at the end of a message, without the shell's quotes.
 pub(crate) fn offered(message: &str) -> Result<String> {
     let (_, command) = message.rsplit_once("kubectl ").context("the message has no command")?;

@@ -1,9 +1,14 @@
-//! Deletes volumes, and waits for the new member that follows.
+//! Deletes volumes, and waits for the new member that follows. Reaches a volume's folder on its node.
 
 use anyhow::{Context as _, Result, ensure};
+use futures::FutureExt as _;
+use futures::future::LocalBoxFuture;
+use tokio::process::Command;
 
 use crate::cluster::Cluster;
+use crate::ctx::Ctx;
 use crate::judge::Settled;
+use crate::procs;
 use crate::wait::{secs, until};
 
 pub(crate) async fn delete_volumes(cluster: &Cluster<'_>, seats: &[u32]) -> Result<()> {
@@ -75,4 +80,33 @@ pub(crate) async fn replaced(cluster: &Cluster<'_>, before: &Settled, seat: u32)
     }
     cluster.check_data("before").await?;
     cluster.reported(&after).await
+}
+
+/// The folder of a PVC's volume on this machine.
+pub(crate) async fn folder_of(cx: &Ctx, claim: &str) -> Result<String> {
+    let volume = cx.kubectl.volume_of(claim).await?;
+    Ok(volume["spec"]["local"]["path"]
+        .as_str()
+        .context("no local volume")?
+        .to_owned())
+}
+
+/// Returns a function that runs a script among the mounts of a node, with the folder of a PVC as `$1`.
+pub(crate) async fn volume_shell(
+    cx: &Ctx,
+    pvc: &str,
+    node: &str,
+) -> Result<impl Fn(&str) -> LocalBoxFuture<'static, Result<()>> + use<>> {
+    let (folder, node) = (folder_of(cx, pvc).await?, format!("--hostname-override={node}"));
+    let kubelet = procs::appears("the kubelet", secs(5), |process| process.command.contains(&node)).await?;
+    let mounts = format!("--mount={}", kubelet.folder().join("ns/mnt").display());
+    Ok(move |script: &str| {
+        let mut command = Command::new("nsenter");
+        command.args([&mounts, "sh", "-ec", script, "sh", &folder]);
+        let run = async move {
+            ensure!(command.status().await?.success(), "{command:?} failed");
+            Ok(())
+        };
+        run.boxed_local()
+    })
 }

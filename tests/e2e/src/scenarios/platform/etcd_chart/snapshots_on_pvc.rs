@@ -6,7 +6,8 @@ use serde_json::json;
 use super::outages::save;
 use super::release::Release;
 use crate::ctx::Ctx;
-use crate::scenarios::shared::backups::volume;
+use crate::scenarios::shared::backups::{run_schedule, volume};
+use crate::wait::{secs, until};
 
 pub(super) async fn run(cx: &Ctx) -> Result<()> {
     cx.kubectl.apply(&volume("1Gi")).await?;
@@ -24,18 +25,44 @@ pub(super) async fn run(cx: &Ctx) -> Result<()> {
 
     reinstall(&mut release, "etcd.startFromSnapshot.enabled=true").await?;
     cluster.check_data("late").await?;
+    save(cx, "second").await?;
 
-    reinstall(&mut release, "etcd.startFromSnapshot.snapshotFilename=db-early").await?;
+    let file = "etcd.startFromSnapshot.existingClaim=backups,etcd.startFromSnapshot.snapshotFilename=db-early";
+    reinstall(&mut release, file).await?;
     cluster.check_data("early").await?;
     ensure!(
         cluster.check_data("late").await.is_err(),
         "the latest snapshot was restored, and not the file"
     );
-    Ok(())
+
+    cluster.put_data("last").await?;
+    let newest = run_schedule(cx, "shop-etcd-snapshotter", "third").await?;
+    discard(&release).await?;
+    release.helm("install", "", false).await?;
+    until(
+        "the Job to name the file and the newest snapshot",
+        secs(90),
+        async || {
+            let log = cx.kubectl.run_line("logs --selector etcd.etcd.io/backup-of").await?;
+            ensure!(log.contains(&format!("db-early instead of {newest}")), "{log}");
+            Ok(())
+        },
+    )
+    .await?;
+    release.values.pop();
+    release.upgrade("", 3).await?;
+    cluster.check_data("last").await
 }
 
-/// Deletes the release and its data, as the guide describes, and installs it with one more value.
+/// Installs the release again without its data, and with one more value.
 async fn reinstall(release: &mut Release<'_>, value: &str) -> Result<()> {
+    discard(release).await?;
+    release.values.push(value.to_owned());
+    release.install().await.map(drop)
+}
+
+/// Deletes the release and its data, as the guide describes.
+async fn discard(release: &Release<'_>) -> Result<()> {
     let cx = release.cluster.cx;
     release.uninstall().await?;
     cx.kubectl.run_line("delete jobs --all --cascade=foreground").await?;
@@ -44,8 +71,7 @@ async fn reinstall(release: &mut Release<'_>, value: &str) -> Result<()> {
         .run_line(&format!("delete {pvcs} configmap/shop-etcd-birth"))
         .await?;
     cx.watch.given_up("shop-etcd");
-    release.values.push(value.to_owned());
-    release.install().await.map(drop)
+    Ok(())
 }
 
 async fn save_with_etcdctl(cx: &Ctx, file: &str) -> Result<()> {

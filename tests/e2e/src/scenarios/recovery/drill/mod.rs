@@ -10,8 +10,10 @@
 //! | `player` | makes the moves, with `disasters` and `mistakes` |
 //! | `clients`, `ledger` | write, log in, and compare etcd with the model |
 //! | `backups`, `points` | the store, and the targets in it |
+//! | `chart` | the drill of the etcd chart, which shares only the seeds |
 
 mod backups;
+mod chart;
 mod clients;
 mod ledger;
 mod moves;
@@ -23,20 +25,55 @@ use futures::StreamExt as _;
 
 use self::player::Player;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::plugin::Plugin;
 
 /// The scenarios of this directory.
-pub(crate) const SCENARIOS: &[Scenario] = &[scenario!(
-    Hard,
-    "drill",
-    "random disasters and mistakes, checked against a model of the acknowledged writes: make drill SEED=1,2 STEPS=30",
-    drill
-)
-.within(14_400)];
+pub(crate) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        Hard,
+        "drill",
+        "random disasters and mistakes, checked against a model of the acknowledged writes: make drill SEED=1,2 STEPS=30",
+        drill
+    )
+    .within(14_400),
+    scenario!(
+        Hard,
+        "chart-drill",
+        "the etcd chart loses all but its values and its store, with new passwords and Secrets in between: make drill",
+        chart_drill
+    )
+    .needs(&[Tool::Helm, Tool::Versitygw])
+    .alone()
+    .within(14_400),
+];
+
+async fn drill(cx: &Ctx) -> Result<()> {
+    let plugin = Plugin::new(cx)?;
+    let play = async |seed: u64, steps: usize| {
+        let mut player = Player::start(cx.cluster(&format!("seed{seed}")).with_tls(), &plugin).await?;
+        for (step, next) in moves::draw(seed, steps).into_iter().enumerate() {
+            cx.step(format!("seed {seed}, step {step}: {next:?}"));
+            let played = player.play(next).await;
+            played.with_context(|| format!("step {step}: {next:?}"))?;
+        }
+        player.finish().await
+    };
+    each_seed(cx, play).await
+}
+
+async fn chart_drill(cx: &Ctx) -> Result<()> {
+    let endpoint = cx.world.bed.call(&["s3", "up"]).await?;
+    while cx.watch.samples() == 0 {
+        tokio::time::sleep(clients::POLL).await;
+    }
+    // The sampler would log in many times a second with a password that is about to change, and each attempt costs etcd a bcrypt hash.
+    cx.watch.pause(true);
+    each_seed(cx, async |seed, steps| chart::play(cx, &endpoint, seed, steps).await).await
+}
 
 /// Each seed gets a cluster and a verdict of its own. The cluster of a failed seed stays, for the evidence.
-async fn drill(cx: &Ctx) -> Result<()> {
+async fn each_seed(cx: &Ctx, play: impl AsyncFn(u64, usize) -> Result<String>) -> Result<()> {
     let setting = |name: &str, default: &str| std::env::var(name).unwrap_or_else(|_| default.to_owned());
     let steps: usize = setting("MUSTER_DRILL_STEPS", "30").parse().context("STEPS")?;
     let at_a_time: usize = setting("MUSTER_DRILL_JOBS", "1").parse().context("JOBS")?;
@@ -46,18 +83,8 @@ async fn drill(cx: &Ctx) -> Result<()> {
         .map(str::parse)
         .collect::<Result<_, _>>()
         .context("SEED")?;
-    let plugin = Plugin::new(cx)?;
-    let play = async |seed: u64| {
-        let mut player = Player::start(cx.cluster(&format!("seed{seed}")).with_tls(), &plugin).await?;
-        for (step, next) in moves::draw(seed, steps).into_iter().enumerate() {
-            cx.step(format!("seed {seed}, step {step}: {next:?}"));
-            let played = player.play(next).await;
-            played.with_context(|| format!("step {step}: {next:?}"))?;
-        }
-        player.finish().await
-    };
     let verdict = async |seed: u64| {
-        let played = play(seed).await;
+        let played = play(seed, steps).await;
         cx.note(match &played {
             Ok(summary) => format!("seed {seed}: {summary}"),
             Err(error) => format!("seed {seed} failed: {error:#}"),

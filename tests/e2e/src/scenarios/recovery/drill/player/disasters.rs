@@ -141,6 +141,9 @@ impl Player<'_> {
             origin = end;
             self.apply(origin).await?;
         }
+        if matches!(origin, Origin::Backup(_) | Origin::Until(..)) && self.is_ambiguous().await? {
+            steps::confirm_restore(&cluster).await?;
+        }
         let source = self.judge().await?["restoredFrom"].take();
         let as_asked = match if origin == Origin::End { end } else { origin } {
             Origin::Backup(number) => source["key"] == self.backups.snapshots[number]["key"],
