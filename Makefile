@@ -191,7 +191,7 @@ verify-workflows:
 .PHONY: deny
 deny: ## check the dependencies' licences, versions and advisories against deny.toml (CHECKS=; needs cargo-deny)
 	@command -v cargo-deny >/dev/null || { echo "cargo-deny is missing: cargo install --locked cargo-deny" >&2; exit 1; }
-	cargo deny --locked check $(CHECKS)
+	cargo deny --workspace --locked check $(CHECKS)
 
 ##@ Tests
 
@@ -353,8 +353,9 @@ applications: ## run Vault, Traefik, SeaweedFS, jetcd, etcd3, etcd3gw, Patroni a
 	@$(MAKE) e2e SCENARIO=applications
 
 .PHONY: drill
-drill: ## run random disasters and mistakes, and check the data against the status and the acknowledged writes (SEED= STEPS= JOBS= ETCD=)
-	@MUSTER_DRILL_SEEDS=$(SEED) MUSTER_DRILL_STEPS=$(STEPS) MUSTER_DRILL_JOBS=$(DRILL_JOBS) $(MAKE) e2e SCENARIO=drill JOBS=$(DRILL_JOBS)
+drill: ## run random disasters and mistakes on the operator and the etcd chart, and check the data (SEED= STEPS= JOBS= ETCD= SCENARIO=chart-drill)
+	@MUSTER_DRILL_SEEDS=$(SEED) MUSTER_DRILL_STEPS=$(STEPS) MUSTER_DRILL_JOBS=$(DRILL_JOBS) \
+		$(MAKE) e2e SCENARIO=$(or $(SCENARIO),drill$(comma)chart-drill) JOBS=$(DRILL_JOBS)
 
 .PHONY: release-test
 release-test: ## test deploy, undeploy and release, with a password-protected registry and a new test cluster (Linux, root)
