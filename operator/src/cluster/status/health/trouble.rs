@@ -290,8 +290,8 @@ impl HealthInput<'_> {
     pub(super) fn waiting_seats(&self) -> String {
         let unready = self.unready();
         let said: Vec<String> = unready.iter().filter_map(|seat| self.seat_sentence(*seat)).collect();
-        if !said.is_empty() {
-            return said.join(" ");
+        if let Some((last, others)) = said.split_last() {
+            return String::from_iter(others.iter().map(|it| format!("{}. ", it.trim_end_matches('.')))) + last;
         }
         let names: Vec<String> = unready.iter().map(|seat| self.names().pod(*seat)).collect();
         match names.as_slice() {
