@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use kube::api::ListParams;
+use futures::future::join_all;
 use serde_json::json;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
@@ -25,7 +27,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "turns-chart",
-        "without an operator, two pods or all are deleted, or a rollout is undone: two of three pods always run",
+        "without an operator, two pods or all are deleted, or a rollout is undone: two of three members always run",
         chart
     )
     .within(600)
@@ -81,24 +83,18 @@ async fn chart(cx: &Ctx) -> Result<()> {
         }
         losses.extend((fewest != 2).then_some((row, fewest)));
     }
-    ensure!(losses.is_empty(), "the fewest pods that ran at once: {losses:?}");
+    ensure!(losses.is_empty(), "the fewest members that ran at once: {losses:?}");
     Ok(())
 }
 
-/// Keeps lowering `fewest` to the number of pods that can serve. A pod's readiness lags, but no peer finds it without its address.
+/// Keeps lowering `fewest` to the number of members whose peer port is open. A pod's status would lag by seconds.
 async fn count_running(cluster: &Cluster<'_>, fewest: &mut usize) -> Result<()> {
-    let selection = ListParams::default().labels(&cluster.selector());
-    let selection = selection.fields("status.phase!=Succeeded,status.phase!=Failed,status.podIP!=");
+    let listens = async |ip: String| matches!(timeout(secs(1), TcpStream::connect((ip, 2380))).await, Ok(Ok(_)));
     loop {
-        *fewest = cluster
-            .cx
-            .pods()
-            .list_metadata(&selection)
-            .await?
-            .items
-            .len()
-            .min(*fewest);
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        let addresses = cluster.pods().await?.into_values().filter_map(|pod| pod.ip);
+        let answers = join_all(addresses.map(listens)).await;
+        *fewest = answers.into_iter().filter(|is_open| *is_open).count().min(*fewest);
+        tokio::time::sleep(Duration::from_millis(300)).await;
     }
 }
 
