@@ -1,6 +1,7 @@
 //! A container: a process in namespaces of its own, started again when it ends.
 
 use std::cell::{Cell, RefCell};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::rc::Rc;
@@ -8,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use rustix::process::Signal;
-use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 use tokio::sync::{broadcast, watch};
 
@@ -103,15 +104,12 @@ impl Container {
             .kill_on_drop(true)
             .spawn()?;
         self.outer.set(child.id().and_then(|id| id.try_into().ok()));
-        let mut log = tokio::fs::File::options()
-            .create(true)
-            .append(true)
-            .open(&image.log)
-            .await?;
+        // The file is in memory. A hop to another thread for each line falls behind on a busy machine, and a full pipe blocks etcd.
+        let mut log = std::fs::File::options().create(true).append(true).open(&image.log)?;
         if let Some(stderr) = child.stderr.take() {
             let mut output = BufReader::new(stderr).lines();
             while let Ok(Some(text)) = output.next_line().await {
-                log.write_all(format!("{text}\n").as_bytes()).await?;
+                writeln!(log, "{text}")?;
                 // Nobody may be listening.
                 _ = lines.send(Line {
                     container: image.name.clone(),
@@ -120,9 +118,7 @@ impl Container {
             }
         }
         let status = child.wait().await?;
-        log.write_all(format!("--- the container ended: {status}\n").as_bytes())
-            .await?;
-        log.flush().await?;
+        writeln!(log, "--- the container ended: {status}")?;
         Ok(())
     }
 
