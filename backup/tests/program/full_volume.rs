@@ -17,8 +17,8 @@ use crate::world::{CLUSTER, World, closed_port};
 const NIGHTLY: &str = "--schedule=nightly";
 const KEEP_ONE: [&str; 2] = [NIGHTLY, "--keep-last=1"];
 
-/// A world whose store lasts as long as the process. None where a user may create no namespace, which is an error in CI.
-async fn small_world() -> Option<(World, Child)> {
+/// A world whose store lasts as long as the process.
+async fn small_world() -> (World, Child) {
     let world = World::new();
     let folder = world.path("mount");
     std::fs::create_dir(&folder).unwrap();
@@ -36,13 +36,11 @@ async fn small_world() -> Option<(World, Child)> {
         .stdout(Stdio::piped())
         .spawn()
         .unwrap();
-    if holder.stdout.as_mut().unwrap().read_u8().await.is_err() {
-        assert!(std::env::var_os("CI").is_none(), "cannot mount a tmpfs");
-        return None;
-    }
+    let signal = holder.stdout.as_mut().unwrap().read_u8().await;
+    signal.expect("mounting a tmpfs needs root or user namespaces");
     let mounted = format!("/proc/{}/root{}", holder.id().unwrap(), folder.display());
     std::os::unix::fs::symlink(mounted, world.path("store")).unwrap();
-    Some((world, holder))
+    (world, holder)
 }
 
 fn fill(world: &World) {
@@ -69,9 +67,7 @@ async fn does_not_fit(world: &World, member: Member, more: &[&str]) -> String {
 #[tokio::test]
 #[ignore = "make long-tests: it mounts a tmpfs"]
 async fn keeping_fewer_snapshots_frees_a_full_volume() {
-    let Some((world, _holder)) = small_world().await else {
-        return;
-    };
+    let (world, _holder) = small_world().await;
     let first = save(&world, 4, voter(), &[NIGHTLY]).await;
     let second = save(&world, 5, voter(), &[NIGHTLY]).await;
     fill(&world);
@@ -87,9 +83,7 @@ async fn keeping_fewer_snapshots_frees_a_full_volume() {
 #[tokio::test]
 #[ignore = "make long-tests: it mounts a tmpfs"]
 async fn a_full_volume_keeps_the_newest_good_snapshot_and_what_others_need() {
-    let Some((world, _holder)) = small_world().await else {
-        return;
-    };
+    let (world, _holder) = small_world().await;
     let predecessor = save(&world, 2, Member { cluster: 4, ..voter() }, &[NIGHTLY]).await;
     let weekly = save(&world, 3, voter(), &["--schedule=weekly"]).await;
     let base = save(&world, 4, voter(), &[NIGHTLY]).await;
@@ -109,9 +103,7 @@ async fn a_full_volume_keeps_the_newest_good_snapshot_and_what_others_need() {
 #[tokio::test]
 #[ignore = "make long-tests: it mounts a tmpfs"]
 async fn data_whose_entry_does_not_fit_is_not_left_behind() {
-    let Some((world, _holder)) = small_world().await else {
-        return;
-    };
+    let (world, _holder) = small_world().await;
     let first = save(&world, 4, voter(), &[]).await;
     fill(&world);
     std::fs::remove_file(world.path(&format!("store/{}.db.zst", first.key))).unwrap();
@@ -124,9 +116,7 @@ async fn data_whose_entry_does_not_fit_is_not_left_behind() {
 #[tokio::test]
 #[ignore = "make long-tests: it mounts a tmpfs"]
 async fn a_shorter_window_frees_a_full_volume() {
-    let Some((world, _holder)) = small_world().await else {
-        return;
-    };
+    let (world, _holder) = small_world().await;
     save(&world, 9, voter(), &[NIGHTLY]).await;
     let expired = segment(&world, (1, "000000"), (3, "000000"));
     segment(&world, (3, "000000"), (5, "000001"));
