@@ -1,7 +1,5 @@
 #!/usr/bin/env bash
-# From a clean clone to an etcd cluster of three on a Kubernetes of its own, to
-# five and back to three, with the members shown as they change. Can be run
-# again: it goes on with what is there.
+# Starts a local Kubernetes, and runs the demo of hack/show.sh on it. A second run continues with what is there.
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -9,6 +7,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 source hack/show.sh
 
 NAMESPACE=demo
+OWN_OPERATOR=muster-system
 KUBECTL="kubectl -n $NAMESPACE"
 
 kd() { k -n "$NAMESPACE" "$@"; }

@@ -29,6 +29,7 @@ has_namespace "$NAMESPACE" || create_namespace "$NAMESPACE"
 trap 'printf "\nTo remove the demo with its data:\n\n  make clean-up CONTEXT=%s\n" "$CONTEXT"' EXIT
 copy_pull_secret "$NAMESPACE"
 start_operator "$NAMESPACE"
+if [[ -n $HOST_OPERATOR ]]; then OWN_OPERATOR=''; else OWN_OPERATOR=$NAMESPACE; fi
 show_scaling
 printf '\nThe cluster keeps running. To explore it:\n\n'
 things_to_try
