@@ -70,6 +70,9 @@ packaged_program() {
 	if [[ -f $prefix/installed ]]; then echo "$prefix/bin/$1"; else go_program "$1" "v$3" "$4"; fi
 }
 
+# at_least WANTED HAVE
+at_least() { [[ $(printf '%s\n' "$1" "$2" | sort -V | head -n 1) == "$1" ]]; }
+
 # lines ARRAY: reads its input into this array, as mapfile does in bash 4.
 lines() { IFS=$'\n' read -r -d '' -a "$1" || true; }
 

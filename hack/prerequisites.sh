@@ -50,9 +50,6 @@ missing_packages() {
 	[[ ${PACKAGES[*]} != *luajit* ]] || luajit -e 'require("cjson")' 2>/dev/null || echo lua-cjson
 }
 
-# at_least WANTED HAVE
-at_least() { [[ $(printf '%s\n' "$1" "$2" | sort -V | head -n 1) == "$1" ]]; }
-
 # Go 1.21 and later download a newer toolchain by themselves, unless GOTOOLCHAIN forbids it.
 go_will_do() {
 	local version
@@ -67,6 +64,8 @@ missing_toolchains() {
 		echo "cargo in PATH: install rustup (https://rustup.rs), which installs Rust $rust"
 	elif ! cargo --version >/dev/null 2>&1; then
 		echo "Rust $rust: run 'rustup toolchain install $rust'"
+	elif ! at_least "cargo $rust" "$(cargo --version)"; then
+		echo "Rust $rust or newer: install rustup (https://rustup.rs); this is $(cargo --version)"
 	fi
 	if ! have go; then
 		echo "go in PATH: install Go $GO or newer (https://go.dev/dl)"

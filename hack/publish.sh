@@ -14,8 +14,14 @@ image_of() {
 
 set_image() { printf -v "IMAGE_$1" %s "$2"; }
 
-# Not the tag of a release, which a build from the work tree must not overwrite.
-work_tree_tag() { echo "$VERSION-$(git describe --always --match='' --dirty 2>/dev/null || echo dev)"; }
+# Not the tag of a release, which a build from the work tree must not overwrite. Each edit gives another tag, or the nodes would keep
+# the image that they have.
+work_tree_tag() {
+	local commit edits
+	commit=$(git describe --always --match='' 2>/dev/null) || { echo "$VERSION-dev-$(date +%s)" && return; }
+	edits=$(git diff --binary HEAD && git ls-files --others --exclude-standard | git hash-object --stdin-paths)
+	echo "$VERSION-$commit${edits:+-dirty-$(git hash-object --stdin <<<"$edits" | cut -c1-8)}"
+}
 
 need_registry() {
 	local example="for example REGISTRY=registry.example.com/muster"

@@ -42,7 +42,7 @@ compile_rust() {
 		install -m 755 "$(file_of "$program")" "$folder/$program"
 		[[ $(readelf --program-headers "$folder/$program") != *INTERP* ]] || die "$program is not static"
 		[[ -n $FOREIGN ]] || "$folder/$program" --version >/dev/null ||
-			die "$program does not run; glibc 2.36 or newer is needed to build it"
+			die "$program does not run; glibc 2.36 or newer is needed to build it, so set COMPILE=container"
 	done
 }
 

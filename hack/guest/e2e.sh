@@ -25,6 +25,7 @@ run_pod() {
 		--argjson arguments "$(printf '%s\n' "${@:2}" | jq --raw-input . | jq --slurp .)" '
 		.metadata.name = $name | .spec.imagePullSecrets = [{name: $pull} | select(.name != "")]
 		| .spec.containers[0] += {image: $image, args: $arguments}' | apply_in "$NAMESPACE" || return
+	check_pull e2e
 	(await 180 "the pod $1 to start" in_phase "$1" Running Succeeded Failed) || did_not_start "the pod $1"
 	kn logs "$1" --container e2e --follow || true
 	# A proxy may end a quiet connection, so the end of the log is not the end of the pod.
@@ -48,6 +49,11 @@ save_evidence() {
 
 allow_scenarios() { as_json hack/guest/role.yaml | apply_in "$1"; }
 
+# The program that knows the scenarios takes minutes to build. A unit test of it keeps the list in step.
+for name in $(tr , ' ' <<<"${SCENARIO:-}"); do
+	grep -qxF -- "${name%@*}" hack/guest/scenarios.txt ||
+		die "SCENARIO=$name is not a portable scenario. With CONTEXT, choose among: $(xargs <hack/guest/scenarios.txt)"
+done
 survey
 ! has_namespace "$NAMESPACE" ||
 	die "the namespace $NAMESPACE exists, so another run may be under way. If not, run 'make clean-up CONTEXT=$CONTEXT'"

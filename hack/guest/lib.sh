@@ -5,7 +5,7 @@
 # It labels what it creates, and deletes only what has that label.
 #
 # CONTEXT        the kubectl context; there is no default
-# REGISTRY       where to push the images; kind and minikube need none
+# REGISTRY       where to push the images; kind, k3d and minikube need none
 # PULL_SECRET    NAMESPACE/NAME of a Secret for pulling from there, which is copied; the namespace defaults to muster-system
 # STORAGE_CLASS  the class of the volumes, if not the default one
 

@@ -71,7 +71,23 @@ start_operator() {
 		| (.containers[0].env[] | select(.name == "MUSTER_NAMESPACES")) |= {name, value: ($watched | split(" ") | join(","))}) end' <<<"$objects" |
 		apply_in "$NAMESPACE"
 	say "waiting for the operator (at most ${TIMEOUT:-180s})"
+	check_pull operator
 	kc --namespace "$NAMESPACE" rollout status deployment muster-operator --timeout "${TIMEOUT:-180s}" >&2 || did_not_start "the operator"
+}
+
+# check_pull PART: exits if a node's first attempt to pull this image shows that the registry wants a password. The kubelet would
+# keep trying. Whatever takes longer than 30 s is left to the caller's own wait.
+check_pull() {
+	local state end=$((SECONDS + 30))
+	while [[ -n ${REGISTRY:-} && -z $PULL ]] && ((SECONDS < end)); do
+		state=$(kc --namespace "$NAMESPACE" get pods --output json | jq -r --arg image "$(image_of "$1")" '.items[]
+			| select(.spec.containers[0].image == $image) | .status.containerStatuses[0] // empty
+			| if .state.waiting then .state.waiting.message // empty else "pulled" end')
+		[[ $state != pulled* ]] || return 0
+		! grep -qiE 'unauthorized|forbidden|denied|credentials' <<<"$state" ||
+			die "the nodes need a password for $REGISTRY: set PULL_SECRET=NAMESPACE/NAME. The kubelet reports: $state"
+		sleep 0.5
+	done
 }
 
 did_not_start() {

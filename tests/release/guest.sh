@@ -24,6 +24,7 @@ test_refusals() {
 	inventory >"$work/inventory"
 	refused "Set it to one of: $context" make demo CONTEXT=
 	refused "Set it to one of: $context" make e2e CONTEXT=other
+	refused "choose among: backup-claim" guest e2e SCENARIO=rollout,rolout REGISTRY=
 	refused "set REGISTRY" guest demo REGISTRY=
 	refused "Set STORAGE_CLASS to one of: local" guest e2e STORAGE_CLASS=fast
 	refused "must name a Secret" guest demo PULL_SECRET=missing
@@ -39,7 +40,10 @@ test_empty_cluster() {
 	grep -q '^Not run.*node-lost' "$work/e2e.log" || die "the other scenarios are not listed"
 	unchanged "make e2e"
 
-	guest demo
+	refused "set PULL_SECRET" guest demo PULL_SECRET= TIMEOUT=1h
+	guest demo | tee "$work/demo.log"
+	grep -qE '^Writes: ([1-9][0-9]*) acknowledged, [0-9]+ failed, \1 read back' "$work/demo.log" || die "the demo did not count its writes"
+	! grep -q $'\033' "$work/demo.log" || die "the demo wrote escape codes to a log"
 	refused "make clean-up CONTEXT=$context" guest deploy PULL_SECRET=
 	kubectl -n theirs apply -f deploy/samples/minimal.yaml
 	guest clean-up

@@ -231,6 +231,12 @@ mod tests {
     }
 
     #[test]
+    fn the_guests_script_lists_the_portable_scenarios() {
+        let listed = include_str!("../../../hack/guest/scenarios.txt").lines();
+        assert_eq!(BTreeSet::from_iter(listed), BTreeSet::from_iter(portable_names()));
+    }
+
+    #[test]
     fn a_suite_runs_the_declared_variants_unless_a_flag_replaces_them() {
         let all = ["", "@newest-3.5", "@newest-3.7", "@plain"];
         assert_eq!(runs("", "create-3"), all);
