@@ -187,6 +187,8 @@ verify-workflows:
 	$(call say,verify: workflows)
 	"$$(hack/actionlint.sh)" .github/workflows/*.yml
 	diff <(hack/test.sh --list | sort) <(sed -n 's/^ *stages: //p' .github/workflows/test.yml | tr , '\n' | sort)
+	diff <(cd tests/e2e/src/scenarios && printf '%s\n' */ | tr -d / | grep -vx shared) \
+		<(sed -n 's/.*SUITE=hard.* AREA=//p' .github/workflows/nightly.yml | tr , '\n' | sort)
 
 .PHONY: deny
 deny: ## check the dependencies' licences, versions and advisories against deny.toml (CHECKS=; needs cargo-deny)

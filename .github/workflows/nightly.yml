@@ -17,8 +17,20 @@ jobs:
         include:
           - name: main scenarios
             command: make e2e SUITE=main JOBS=3
-          - name: hard scenarios
-            command: make e2e SUITE=hard JOBS=3
+          - name: hard scenarios of membership
+            command: make e2e SUITE=hard JOBS=3 AREA=membership
+          - name: hard scenarios of storage
+            command: make e2e SUITE=hard JOBS=3 AREA=storage
+          - name: hard scenarios of tls and auth
+            command: make e2e SUITE=hard JOBS=3 AREA=tls,auth
+          - name: hard scenarios of backup
+            command: make e2e SUITE=hard JOBS=3 AREA=backup
+          - name: hard scenarios of recovery
+            command: make e2e SUITE=hard JOBS=3 AREA=recovery
+          - name: hard scenarios of migration and upgrade
+            command: make e2e SUITE=hard JOBS=3 AREA=migration,upgrade
+          - name: hard scenarios of platform and bench
+            command: make e2e SUITE=hard JOBS=3 AREA=platform,bench
           - name: oldest supported Kubernetes
             command: make e2e SUITE=ci JOBS=3
             kubernetes: "1.29"
@@ -67,13 +79,12 @@ jobs:
       KUBERNETES: ${{ matrix.kubernetes }}
     steps:
       # The whole history, because `make skew` builds earlier commits.
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
 
+      # Without caches: the repository has 10 GB for them, and these jobs would evict those of test.yml.
       - uses: ./.github/actions/setup
-        with:
-          cache: nightly${{ matrix.kubernetes }}
 
       - uses: ./.github/actions/as-root
         with:
@@ -94,9 +105,11 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
 
       - name: Install the Rust of rust-toolchain.toml
         run: rustup toolchain install
+
+      - run: sudo apt-get update && sudo apt-get install --yes protobuf-compiler libprotobuf-dev
 
       - run: ${{ matrix.command }}

@@ -10,11 +10,14 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   macos-plugin:
     runs-on: macos-15
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
 
       - name: Build the plugin
         run: |
@@ -34,7 +37,7 @@ jobs:
           path: plugins
 
   release:
-    needs: macos-plugin
+    needs: [test, macos-plugin]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     permissions:
@@ -45,13 +48,15 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
 
       - name: Check that the tag is the workspace's version
         run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
 
       - name: Take the release notes from the changelog
         run: hack/release-notes.sh "${GITHUB_REF_NAME#v}" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME" >"$RUNNER_TEMP/notes.md"
+
+      - uses: ./.github/actions/free-disk
 
       - uses: actions/setup-go@v6
         with:
@@ -83,7 +88,9 @@ jobs:
       - name: List the files, images and charts as checksums
         run: sed -E 's/^(.*):[^:]*@sha256:(.*)$/\2  \1/' out/release/digests.txt | cat out/release/SHA256SUMS - >"$RUNNER_TEMP/subjects"
 
-      - uses: actions/attest-build-provenance@v3
+      # A private repository has attestations only with Enterprise Cloud.
+      - uses: actions/attest-build-provenance@v4
+        if: ${{ !github.event.repository.private }}
         with:
           subject-checksums: ${{ runner.temp }}/subjects
 

@@ -11,6 +11,7 @@ on:
     branches: [main]
   pull_request:
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
@@ -45,7 +46,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
         with:
           cache: ${{ matrix.name }}
@@ -56,13 +57,14 @@ jobs:
   # As on a laptop: Docker compiles, nothing runs as root, and the nodes have cgroup v2.
   kind:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     env:
       BUILDER: docker
       COMPILE: container
       PROFILE: demo
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
+      - uses: ./.github/actions/free-disk
       - uses: helm/kind-action@v1
         with:
           cluster_name: muster
