@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Has krew install the plugin, as docs/reference/kubectl-plugin.md says, into a folder that goes again.
+# Installs the plugin with krew into a temporary folder, as docs/reference/kubectl-plugin.md describes.
 #
 #   hack/krew.sh BINARY
 set -euo pipefail

@@ -23,7 +23,7 @@ async fn the_reason_says_what_is_wrong_with_a_store() {
         (Ill::Refuses(503, "SlowDown"), Reason::StoreSilent),
         (Ill::Silent, Reason::StoreSilent),
     ];
-    // At the same time: some are about waiting in vain.
+    // The cases run concurrently, because some of them wait for a timeout.
     let checks = cases
         .iter()
         .flat_map(|&(ill, reason)| [&small, &large].map(|url| check_reason(url, ill, reason)));

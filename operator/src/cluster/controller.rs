@@ -36,10 +36,10 @@ pub(crate) async fn run(
     let mut watches = JoinSet::new();
     let changes = sources.objects(&mut watches);
     // The kinds are listed one after another. Reconcile each cluster once, when all its objects are cached.
-    let known = state.cache.clone();
-    let known = stream::once(async move {
-        if timeout(INITIAL_LIST_TIMEOUT, known.beginning()).await.is_err() {
-            known.begin();
+    let cache = state.cache.clone();
+    let initial_lists = stream::once(async move {
+        if timeout(INITIAL_LIST_TIMEOUT, cache.wait_until_begun()).await.is_err() {
+            cache.mark_begun();
         }
     });
     // No concurrency limit here: reconciliations wait for `ConcurrencyLimits` themselves.
@@ -47,7 +47,7 @@ pub(crate) async fn run(
     Controller::for_stream(clusters, reader.clone())
         .reconcile_on(changes)
         .reconcile_on(state.retries.clone().released(reader.clone()))
-        .reconcile_all_on(known)
+        .reconcile_all_on(initial_lists)
         .graceful_shutdown_on(stop)
         .run(
             |cluster, state| timed(cluster, state, reader.clone()).map(Ok),
@@ -69,7 +69,7 @@ pub(crate) async fn run(
 }
 
 /// Reconciles a cluster, logs and counts the result, and returns when to reconcile it again.
-async fn timed(cluster: Arc<ClusterKey>, state: Arc<ControllerState>, known: Store<ClusterKey>) -> Action {
+async fn timed(cluster: Arc<ClusterKey>, state: Arc<ControllerState>, clusters: Store<ClusterKey>) -> Action {
     let (name, started) = (named(&*cluster), Instant::now());
     if state.cache.take_earlier_refusal(&name) {
         state.retries.resume(&*cluster);
@@ -92,7 +92,7 @@ async fn timed(cluster: Arc<ClusterKey>, state: Arc<ControllerState>, known: Sto
     state.context.vitals.metrics.reconciled(label, started.elapsed());
     drop(place);
     let running = state.cache.is_running(&name);
-    let action = state.retries.record(&*cluster, &next, running, &known);
+    let action = state.retries.record(&*cluster, &next, running, &clusters);
     if next.error.is_none() {
         debounce(|| state.cache.has_changed(&name)).await;
     }

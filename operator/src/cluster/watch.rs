@@ -185,7 +185,7 @@ fn note_failure(state: &ControllerState, error: &watcher::Error) {
         tracing::warn!(%error, "watch failed; restarting it");
     }
     if cache.watches.problem(now).is_some() {
-        cache.begin();
+        cache.mark_begun();
     }
 }
 

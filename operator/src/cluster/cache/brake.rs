@@ -120,7 +120,7 @@ mod tests {
 
     fn cache(brake: &Brake) -> Arc<Cache> {
         let cache = Arc::<Cache>::default();
-        cache.begin();
+        cache.mark_begun();
         brake.include(&cache);
         cache
     }

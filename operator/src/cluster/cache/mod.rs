@@ -176,14 +176,14 @@ impl Cache {
     }
 
     /// Waits until [`Self::has_begun`]. Supports only one waiter.
-    pub(crate) async fn beginning(&self) {
+    pub(crate) async fn wait_until_begun(&self) {
         while !self.has_begun() {
             self.beginning.notified().await;
         }
     }
 
     /// Ends the wait for the initial lists. While one is incomplete, every reconciliation reads from the API server.
-    pub(crate) fn begin(&self) {
+    pub(crate) fn mark_begun(&self) {
         if !self.begun.swap(true, Ordering::Relaxed) {
             self.beginning.notify_one();
         }
@@ -230,7 +230,7 @@ impl Cache {
 
     fn note_list(&self) {
         if self.incomplete.fetch_sub(1, Ordering::Relaxed) == 1 {
-            self.begin();
+            self.mark_begun();
         }
     }
 

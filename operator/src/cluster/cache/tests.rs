@@ -55,9 +55,9 @@ fn nothing_is_known_before_every_first_list_is_complete() {
     let (mut services, mut pods) = (Feed::new(&cache), Feed::new(&cache));
     assert!(list(&mut services, vec![service("db", "1")]).is_empty());
     assert_eq!(cache.dependents("ns/db"), None);
-    assert!(cache.beginning().now_or_never().is_none());
+    assert!(cache.wait_until_begun().now_or_never().is_none());
     assert!(list(&mut pods, vec![pod(0, "True")]).is_empty());
-    assert!(cache.beginning().now_or_never().is_some());
+    assert!(cache.wait_until_begun().now_or_never().is_some());
     assert!(cache.dependents("ns/db").is_some_and(|versions| !versions.is_empty()));
 }
 
@@ -66,8 +66,8 @@ fn a_list_that_never_comes_is_not_waited_for_and_nothing_is_taken_for_known() {
     let cache = Arc::new(Cache::default());
     let (mut services, _pods) = (Feed::new(&cache), Feed::<Pod>::new(&cache));
     list(&mut services, vec![service("db", "1")]);
-    cache.begin();
-    assert!(cache.beginning().now_or_never().is_some());
+    cache.mark_begun();
+    assert!(cache.wait_until_begun().now_or_never().is_some());
     assert!(cache.get("ns/db").is_none());
     assert_eq!(take(&mut services, Event::Apply(service("db", "2"))), ["db"]);
 }

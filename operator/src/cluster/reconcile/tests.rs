@@ -60,7 +60,7 @@ pub(crate) fn context(client: Client) -> ControllerState {
         secret_polls: Default::default(),
     };
     let state = ControllerState::new(context.into(), Brake::new(2).into());
-    state.cache.begin();
+    state.cache.mark_begun();
     state
 }
 

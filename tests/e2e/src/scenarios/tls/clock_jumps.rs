@@ -2,8 +2,8 @@
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::operator_ca::replaced;
-use super::rotation_and_expiry::brief;
+use super::operator_ca::rotate_ca;
+use super::rotation_and_expiry::create_with_short_validity;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
@@ -27,14 +27,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 const HOUR: i32 = 3600;
 
 async fn clocks(cx: &Ctx) -> Result<()> {
-    let cluster = brief(cx).await?;
+    let cluster = create_with_short_validity(cx).await?;
     let writer = Writer::start(&cluster).await?;
     let turns: [(&str, &[u32], i32); 3] = [
         ("the operator's clock jumps", &[], HOUR),
         ("it jumps back, and a member's jumps", &[1], 0),
         ("all jump", &[0, 1, 2], HOUR),
     ];
-    for (what, seats, operator) in turns {
+    for (round, (what, seats, operator)) in turns.into_iter().enumerate() {
         cx.step(what);
         let pods = cluster.pods().await?;
         let jump = async {
@@ -51,7 +51,7 @@ async fn clocks(cx: &Ctx) -> Result<()> {
             members_clocks(&cluster, seats, HOUR).await?;
             operators_clock(cx, operator).await?;
             if let [seat] = seats {
-                told(&cluster, *seat).await?;
+                skew_is_reported(&cluster, *seat).await?;
                 // The rollout may be replacing its pod, and the next one has the right time.
                 until("its clock to be set right", secs(120), async || {
                     members_clocks(&cluster, seats, 0).await
@@ -60,11 +60,8 @@ async fn clocks(cx: &Ctx) -> Result<()> {
             }
             Ok(())
         };
-        let command = format!(
-            "annotate etcdcluster demo --overwrite etcd.etcd.io/renew-ca={}",
-            what.len()
-        );
-        futures::try_join!(replaced(cx, &cluster, &command), jump).context(what)?;
+        let command = format!("annotate etcdcluster demo --overwrite etcd.etcd.io/renew-ca=round-{round}");
+        futures::try_join!(rotate_ca(cx, &cluster, &command), jump).context(what)?;
     }
     operators_clock(cx, 0).await?;
     let report = writer.finish(&cluster).await?;
@@ -84,7 +81,7 @@ async fn members_clocks(cluster: &Cluster<'_>, seats: &[u32], seconds: i32) -> R
 }
 
 /// Waits until a condition names the member whose clock is wrong.
-async fn told(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+async fn skew_is_reported(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     let expected = format!("{} is 60 min ahead", cluster.seat(seat));
     until(&expected, secs(400), async || {
         let said = cluster.condition("ClockSkew").await?;

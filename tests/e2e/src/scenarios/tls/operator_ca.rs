@@ -142,9 +142,9 @@ async fn authority(cx: &Ctx) -> Result<()> {
     cluster.converged(3, secs(180)).await?;
     let observation = Observation::start(&cluster, 1).await?;
     cx.step("kubectl annotate: another authority, please");
-    replaced(cx, &cluster, "annotate etcdcluster demo etcd.etcd.io/renew-ca=today").await?;
+    rotate_ca(cx, &cluster, "annotate etcdcluster demo etcd.etcd.io/renew-ca=today").await?;
     cx.step("kubectl delete secret demo-ca");
-    replaced(cx, &cluster, "delete secret demo-ca").await?;
+    rotate_ca(cx, &cluster, "delete secret demo-ca").await?;
     let folder = cx.world.bed.root().join("out/tls-authority");
     let unavailable = observation.finish(&cluster, &folder).await?;
     ensure!(unavailable < secs(5), "no client had a success for {unavailable:?}");
@@ -152,7 +152,7 @@ async fn authority(cx: &Ctx) -> Result<()> {
 }
 
 /// Runs `command`, and waits until every pod trusts only a new CA.
-pub(super) async fn replaced(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> Result<()> {
+pub(super) async fn rotate_ca(cx: &Ctx, cluster: &Cluster<'_>, command: &str) -> Result<()> {
     rotated(cx, cluster, command).await?;
     cluster.converged(3, secs(120)).await.map(drop)
 }

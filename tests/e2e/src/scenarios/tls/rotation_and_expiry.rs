@@ -48,7 +48,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 ];
 
 /// Creates a cluster whose certificates expire after ten minutes, the shortest validity allowed.
-pub(super) async fn brief<'a>(cx: &'a Ctx) -> Result<Cluster<'a>> {
+pub(super) async fn create_with_short_validity<'a>(cx: &'a Ctx) -> Result<Cluster<'a>> {
     let cluster = cx.cluster("demo").with_tls();
     let mut manifest = cluster.manifest(3);
     manifest["spec"]["tls"] = json!({ "mode": "Auto", "certificateDuration": "10m" });
@@ -60,7 +60,7 @@ pub(super) async fn brief<'a>(cx: &'a Ctx) -> Result<Cluster<'a>> {
 async fn interrupted(cx: &Ctx) -> Result<()> {
     let other = cx.cluster("other").with_tls();
     other.apply(1).await?;
-    let cluster = brief(cx).await?;
+    let cluster = create_with_short_validity(cx).await?;
     other.converged(1, secs(120)).await?;
     let writer = Writer::start(&cluster).await?;
     let disturbances = async {
@@ -175,7 +175,7 @@ async fn late_bundle(cx: &Ctx) -> Result<()> {
 }
 
 async fn expired(cx: &Ctx) -> Result<()> {
-    let cluster = brief(cx).await?;
+    let cluster = create_with_short_validity(cx).await?;
     cluster.put_data("first").await?;
     let before = BTreeMap::from([
         ("client", secret(cx, "demo-client-tls").await?),
