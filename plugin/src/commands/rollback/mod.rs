@@ -46,7 +46,7 @@ const FLUSH: Duration = Duration::from_secs(10);
 ///
 /// Shows what will be lost, and asks. The data is fetched and verified while the cluster serves. Then the members restart
 /// from it under a new cluster ID, and their present data is kept in `archive/`. The name, Services, CA, users and roles
-/// stay. A time or revision needs a continuous backup. See docs/guides/restore.md.
+/// stay. A time or revision needs a continuous backup. See docs/guides/rollback.md.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -101,10 +101,10 @@ impl Results {
     /// The results as tables for people.
     pub(super) fn table(&self) -> String {
         let mut text = String::from(
-            "Seconds: the median, and the least and the most. Each step begins at a cluster that has been at rest for 6 s, unless it is right after another. The floor is a plain StatefulSet of the same pods without TLS.\n",
+            "Seconds: the median, and the least and the most. Each step begins at a cluster that has been at rest for 6 s, unless it is right after another. The plain StatefulSet has the same pods, without TLS.\n",
         );
         for (etcd, dns) in self.columns() {
-            let _ = writeln!(text, "\n| etcd {etcd}, {dns} DNS | seconds | floor |\n|---|--:|--:|");
+            let _ = writeln!(text, "\n| etcd {etcd}, {dns} DNS | seconds | plain StatefulSet |\n|---|--:|--:|");
             for (step, held_against) in STEPS {
                 let _ = writeln!(
                     text,
