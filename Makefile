@@ -1,44 +1,4 @@
-# `make help` lists the targets. Their settings:
-#
-# CONTEXT=name           demo, e2e, clean-up: work as a guest in the cluster of this kubectl context; deploy, undeploy: use it
-# STORAGE_CLASS=name     demo, e2e with CONTEXT: the class of the volumes, if not the default one
-# STAGES=name[,name]     test, test-all: only these stages; hack/test.sh lists them
-# SCENARIO=name[,name]   e2e: only these scenarios
-# AREA=name[,name]       e2e: only the scenarios of these areas; `make e2e-list` shows both
-# SUITE=main|hard|all|ci e2e: the tiers to run; ci is what `make test-all` runs (default: main, or all with AREA or CONTEXT)
-# ETCD=version           e2e: default (what users get), newest-3.5, newest-3.6, newest-3.7, pinned (an early 3.5), or a version
-#                        faults: also mixed, mixed-3.7, all
-#                        users, space, replay, archive: one of these names (default: each minor version)
-# CASE=name[,name]       faults: only these cases, or all cases of a step (join-added), an operation (join) or a fault (power-loss)
-#                        bench-sick, soak: only these rows or stresses; tests/e2e/README.md lists them
-# TLS=0                  e2e: clusters use plain text; skew: the earlier release's cluster is switched to TLS at the end
-# JOBS=n                 how many run at a time. e2e: scenarios, except those that must run alone; faults: cases; drill: seeds
-#                        bench-sick: clusters (default 6)
-# SEED=n[,n]             churn, robustness, drill, archive, operations: the random seeds, each with its own run
-# MINUTES=n              churn, robustness, soak: the duration
-# STEPS=n                drill: the steps for each seed
-# ROUNDS=n               archive: the rounds of writes, a fault and a restore; bench-sick: the rounds of each row (default 10)
-# CLUSTERS=n PODS=1      bench-operator: the number of clusters, and a pod for each
-# CHANGES=minutes        bench-operator: how long to keep changing sizes at the end
-# SNAPSHOT=file          bench-operator: load the clusters from this file, or write it if it does not exist
-# FAILING=n              bench-operator: the number of clusters that quotas refuse (default 1000; 0 to skip them)
-# LARGE=n                bench-operator: the number of foreign 1 MiB objects with the operator's label
-# PPROF=1                bench-clients: also save CPU profiles of etcd in out/bench-clients/
-# PERCENT=n              bench-backup, bench-history, bench-clients, rollback-times, soak: a smaller trial, with this share of the data and the rounds
-# BASE=commit            skew: the other release (default: each released commit)
-# PLATFORM=linux/arm64   images: build for another architecture
-# PLATFORMS="linux-amd64 linux-arm64"  plugin-archive: an archive for each
-# BUILDER=docker         images: buildah, docker or podman (default: the first that works)
-# COMPILE=container      images: compile in the Containerfile (default: host, on Linux with Rust and Go)
-# KUBERNETES=1.29        the test cluster's version: 1.29 to 1.34 need micromamba, 1.35 and 1.37 are built from source
-#                        (default: 1.34 with micromamba, else 1.35)
-# REGISTRY=host/path     deploy, release, images, and demo and e2e with CONTEXT: where the images are pushed
-# PULL_SECRET=name       deploy: a Secret in muster-system for pulling the operator's image; demo, e2e with CONTEXT: also NAMESPACE/NAME
-# URL=address            release, plugin-archive: where the archives will be published
-# SIGNING_KEY=file       release: a cosign key, or keyless (default: a key that the first release creates)
-# CHECKS="bans licenses sources"  deny: only the checks that need no network (default: all, with the advisories)
-# BED=keep|down          e2e, bench, churn: keep or remove the test cluster afterwards
-#                        (default: keep it only if it was running before; `make test-all` removes it)
+# `make help` lists the everyday targets. `make help-all` lists all of them, and their settings from hack/settings.txt.
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -506,9 +466,15 @@ endif
 prerequisites: ## install the missing packages (as root), or list them
 	@hack/prerequisites.sh
 
+everyday := demo test test-all deploy check fix e2e e2e-list images bed-up clean-up help-all
+
 .PHONY: help
-help: ## print this list
+help: ## list the everyday targets
+	@awk -F ':.*## ' 'NF == 2 && index(" $(everyday) ", " " $$1 " ") { printf "  %-10s %s\n", $$1, $$2 }' Makefile
+
+.PHONY: help-all
+help-all: ## list all targets and their settings
 	@awk 'BEGIN { FS = ":.*## " } \
 		/^##@ / { printf "\n%s\n", substr($$0, 5) } \
 		/^[a-z0-9-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' Makefile
-	@printf '\nThe settings are described at the top of the Makefile.\n'
+	@printf '\nSettings\n' && sed 's/^/  /' hack/settings.txt
