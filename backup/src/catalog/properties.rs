@@ -153,6 +153,7 @@ fn a_time_gives_the_true_revision_or_none() {
 }
 
 #[test]
+#[ignore = "make long-tests: a slow search"]
 fn pruning_keeps_every_time_of_the_window() {
     let mut pruned = 0;
     for seed in 0..SEEDS {

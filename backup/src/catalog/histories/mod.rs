@@ -23,6 +23,7 @@ fn worlds() -> impl Iterator<Item = (u64, World)> {
 }
 
 #[test]
+#[ignore = "make long-tests: a slow search"]
 fn what_a_schedule_promises_stays_restorable_with_its_key_and_version() {
     let (mut checked, mut deleted) = (0, 0);
     for (seed, world) in worlds() {
@@ -171,6 +172,7 @@ fn check_newest(seed: u64, world: &World, catalog: &Catalog) -> u64 {
 }
 
 #[test]
+#[ignore = "make long-tests: a slow search"]
 fn a_target_gives_the_data_of_its_own_cluster_or_a_refusal() {
     let (mut points, mut newest) = (0, 0);
     for (seed, mut world) in worlds() {

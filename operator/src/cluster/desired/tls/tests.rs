@@ -391,6 +391,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "make long-tests: a slow search"]
     fn a_switch_comes_to_its_end_whatever_has_happened(
         kind in 0..3_usize,
         steps in proptest::collection::vec(any::<u8>(), 0..60),

@@ -112,6 +112,7 @@ fn all_end_ready(stories: impl Iterator<Item = Story>) {
 }
 
 #[test]
+#[ignore = "make long-tests: a slow search"]
 fn a_sample_of_the_pairs_ends_ready_or_with_a_command_that_works() {
     all_end_ready(stories(0).step_by(9));
 }

@@ -131,6 +131,7 @@ const TANGLED: [(i32, Moment); 4] = [
 ];
 
 #[test]
+#[ignore = "make long-tests: a slow search"]
 fn every_mistake_can_be_taken_back() {
     search(&KINDS, &PLAIN, &[Fix::Revert, Fix::Correct]);
     search(&OTHERS, &PLAIN, &[Fix::Revert]);
