@@ -95,7 +95,7 @@ golden: ## regenerate the golden files of the core, slow disks, certificates, st
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-agent --lib slow_disk
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-operator --lib -- stories golden_statuses
 	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-plugin --bins
-	git diff --stat -- crates/membership/tests/golden agent/src/sidecar/maintenance/slow_disk/golden operator/src/pki/rotation/golden tests/gitops/golden plugin/tests/golden
+	git diff --stat -- crates/membership/tests/golden agent/src/sidecar/maintenance/slow_disk/golden operator/src/pki/rotation/golden tests/deploy/gitops/golden plugin/tests/golden
 
 ##@ Checks that change no file
 
@@ -138,7 +138,7 @@ verify-generated:
 verify-shell:
 	$(call say,verify: shell scripts)
 	cd tests/testbed && shellcheck -x testbed lib/cni-bridge lib/kube
-	shellcheck -x hack/*.sh hack/guest/*.sh images/*.sh tests/monitoring/*.sh tests/release/*.sh .ci/run
+	shellcheck -x hack/*.sh hack/guest/*.sh images/*.sh tests/deploy/monitoring/*.sh tests/deploy/release/*.sh .ci/run
 	@twice=$$(sed -n 's/^\([a-z_]*\)() {.*/\1/p' tests/testbed/testbed tests/testbed/lib/*.sh | sort | uniq -d); \
 		[ -z "$$twice" ] || { echo "tests/testbed: these functions are defined twice:" $$twice >&2; exit 1; }
 
@@ -178,20 +178,20 @@ go-tests:
 	cd tests/testbed/build/provisioner && go vet ./...
 	cd tests/testbed/build/delay && GOOS=linux go vet ./...
 	$(call say,unit: the checker of churn histories)
-	cd tests/churn-check && go test ./...
+	cd tests/tools/churn-check && go test ./...
 	$(call say,unit: the driver of the robustness checker)
-	cd tests/robustness && go vet ./... && go test ./...
+	cd tests/tools/robustness && go vet ./... && go test ./...
 	$(call say,unit: the load of bench-clients)
-	cd tests/client-load && go vet ./... && go test ./...
+	cd tests/tools/client-load && go vet ./... && go test ./...
 	$(call say,unit: the Helm charts)
-	helm=$$(hack/helm.sh); cd tests/chart && go vet ./... && MUSTER_HELM=$$helm go test -count=1 -timeout 30m ./...
+	helm=$$(hack/helm.sh); cd tests/deploy/chart && go vet ./... && MUSTER_HELM=$$helm go test -count=1 -timeout 30m ./...
 	$(call say,unit: the health checks for Argo CD and Flux)
-	cd tests/gitops && go vet ./... && go test -count=1 ./...
+	cd tests/deploy/gitops && go vet ./... && go test -count=1 ./...
 
 .PHONY: monitoring-tests
 monitoring-tests: ## test the alerts of deploy/monitoring with promtool
 	$(call say,monitoring: the alerts)
-	"$$(hack/prometheus.sh promtool)" test rules tests/monitoring/alerts/*.yaml
+	"$$(hack/prometheus.sh promtool)" test rules tests/deploy/monitoring/alerts/*.yaml
 
 # An API server validates the objects only if the test cluster is running.
 .PHONY: chart
@@ -199,7 +199,7 @@ chart: ## lint and render the operator's chart with Helm; a running test cluster
 	$(call say,chart: Helm itself)
 	@helm=$$(hack/helm.sh); \
 		if $(testbed) status >/dev/null 2>&1; then bed=$(abspath $(testbed)); fi; \
-		cd tests/chart; MUSTER_HELM=$$helm MUSTER_TESTBED=$${bed:-} go test -count=1 -v -run Helm ./...
+		cd tests/deploy/chart; MUSTER_HELM=$$helm MUSTER_TESTBED=$${bed:-} go test -count=1 -v -run Helm ./...
 
 plugin_test = MUSTER_KUBELET=$(CURDIR)/out/kubelet MUSTER_KUBERNETES=$$($(testbed) kubernetes-dir) \
 	MUSTER_ETCD=$$($(testbed) etcd-dir $(or $(ETCD),default)) \
@@ -209,7 +209,7 @@ plugin_test = MUSTER_KUBELET=$(CURDIR)/out/kubelet MUSTER_KUBERNETES=$$($(testbe
 plugin: ## test each command of the kubectl plugin against a real API server and etcd, without nodes, and its installation with krew (ETCD=; Linux)
 	$(call say,plugin: etcd $(or $(ETCD),default))
 	@mkdir -p out
-	@cd tests/kubelet && go build -o ../../out/kubelet .
+	@cd tests/tools/kubelet && go build -o $(CURDIR)/out/kubelet .
 	$(plugin_test) --skip bench::
 	@$(call program,kubectl-muster)
 	@hack/krew.sh target/debug/kubectl-muster
@@ -303,7 +303,7 @@ churn: ## scale and inject faults at random, then check the clients' history (MI
 .PHONY: robustness
 robustness: ## have etcd's robustness checker judge the churn; each seed picks an etcd version and a kind of leader change (MINUTES= SEED=)
 	$(call say,robustness: $(MINUTES) minutes$(comma) seed $(SEED))
-	@go build -C tests/robustness -o ../../out/robustness .
+	@go build -C tests/tools/robustness -o $(CURDIR)/out/robustness .
 	@hack/on-bed.sh $(e2e) churn --robustness --minutes $(MINUTES) --seed $(SEED)
 
 .PHONY: soak
@@ -321,11 +321,11 @@ drill: ## run random disasters and mistakes on the operator and the etcd chart, 
 
 .PHONY: release-test
 release-test: ## test deploy, undeploy and release, with a password-protected registry and a new test cluster (Linux, root)
-	@tests/release/run.sh
+	@tests/deploy/release/run.sh
 
 .PHONY: guest-test
 guest-test: ## test demo, e2e and clean-up with CONTEXT, on a new test cluster with its registry (Linux, root)
-	@tests/release/guest.sh
+	@tests/deploy/release/guest.sh
 
 .PHONY: skew
 skew: ## test the upgrade from each released commit, and mix its operator and agents with this work tree's (BASE=commit)
@@ -408,7 +408,7 @@ bench-operator: ## measure the operator with many clusters, during a restart, wh
 bench-usage: ## measure the time and memory of `kubectl muster usage` against a snapshot (ETCD= PERCENT=; Linux, 10 GB of disk)
 	$(call say,bench-usage: etcd $(or $(ETCD),default))
 	@mkdir -p out
-	@cd tests/kubelet && go build -o ../../out/kubelet .
+	@cd tests/tools/kubelet && go build -o $(CURDIR)/out/kubelet .
 	@cargo build --locked -q --release -p muster-plugin
 	@MUSTER_PLUGIN=$(CURDIR)/target/release/kubectl-muster MUSTER_BENCH_PERCENT=$(PERCENT) $(plugin_test) bench::
 

@@ -11,7 +11,7 @@ programs=$(target/debug/muster-e2e programs "$@")
 for program in $programs; do
 	case $program in
 	applications) hack/applications.sh install ;;
-	client-load) (cd tests/client-load && go build -o "$ROOT/out/client-load" .) ;;
+	client-load) (cd tests/tools/client-load && go build -o "$ROOT/out/client-load" .) ;;
 	helm) hack/helm.sh >/dev/null ;;
 	jetcd | vault) hack/applications.sh install "$program" ;;
 	patroni) hack/patroni.sh install ;;

@@ -32,7 +32,7 @@ say "the end-to-end program"
 cargo build --locked -q --workspace --bin muster-e2e
 # Here and not where it is used: the test cluster's network reaches no module proxy.
 mkdir -p out
-(cd tests/churn-check && go build -o "$ROOT/out/churn-check" .)
+(cd tests/tools/churn-check && go build -o "$ROOT/out/churn-check" .)
 [[ ${ETCD:-} != pinned ]] || "$TESTBED" etcd-dir pinned >/dev/null
 hack/install.sh
 "$@"

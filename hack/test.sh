@@ -83,7 +83,7 @@ stages_before_the_cluster() {
 # A cluster from an earlier run would keep its Kubernetes version and its objects.
 start_cluster() {
 	"$TESTBED" down || return
-	hack/e2e-programs.sh --suite ci && go build -C tests/churn-check -o "$ROOT/out/churn-check" . && hack/install.sh
+	hack/e2e-programs.sh --suite ci && go build -C tests/tools/churn-check -o "$ROOT/out/churn-check" . && hack/install.sh
 }
 
 # These do not call Cargo, whose lock the other stages hold.

@@ -182,7 +182,7 @@ fn released_reasons_stay() {
 #[test]
 fn released_metrics_stay() {
     let exported = ["agent", "archiver", "operator"]
-        .map(|program| in_tree(&format!("tests/monitoring/exported/muster-{program}.txt")));
+        .map(|program| in_tree(&format!("tests/deploy/monitoring/exported/muster-{program}.txt")));
     assert_kept(
         "metrics.txt",
         &exported

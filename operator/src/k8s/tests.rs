@@ -1,6 +1,6 @@
 //! An API server in memory, on which tests run whole reconciliations, and the golden files of the resulting statuses.
 //!
-//! `tests/gitops` runs the health checks of Argo CD and Flux on those files.
+//! `tests/deploy/gitops` runs the health checks of Argo CD and Flux on those files.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -213,9 +213,9 @@ impl Golden {
         assert_eq!(self.0.insert(state, object), None, "{state} is recorded twice");
     }
 
-    /// Compares the objects with `tests/gitops/golden/KIND.yaml`, or writes that file if `UPDATE_GOLDEN` is set.
+    /// Compares the objects with `tests/deploy/gitops/golden/KIND.yaml`, or writes that file if `UPDATE_GOLDEN` is set.
     pub(crate) fn check(&self, kind: &str) {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../tests/gitops/golden/{kind}.yaml"));
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../tests/deploy/gitops/golden/{kind}.yaml"));
         let objects = serde_saphyr::to_string(&self.0).unwrap();
         let text = format!("# Written by `make golden`: the statuses that the operator gives an {kind}.\n{objects}");
         if std::env::var_os("UPDATE_GOLDEN").is_some() {
@@ -223,7 +223,7 @@ impl Golden {
         }
         assert!(
             std::fs::read_to_string(&path).unwrap() == text,
-            "the statuses differ from tests/gitops/golden/{kind}.yaml: run `make golden` and read the diff"
+            "the statuses differ from tests/deploy/gitops/golden/{kind}.yaml: run `make golden` and read the diff"
         );
     }
 }

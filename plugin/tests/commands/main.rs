@@ -1,5 +1,5 @@
 //! Runs each command against a real API server and real etcd, through exec and port-forward. There are no nodes or
-//! containers: the program in tests/kubelet runs pod commands as local processes. `make plugin` runs this test.
+//! containers: the program in tests/tools/kubelet runs pod commands as local processes. `make plugin` runs this test.
 //! The modules `interrupt`, `krew` and `usage_file` need no cluster, and run with the unit tests.
 
 mod bench;

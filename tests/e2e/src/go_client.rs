@@ -1,4 +1,4 @@
-//! The Go programs in tests/client-load and tests/robustness, and what they must know of a cluster.
+//! The Go programs in tests/tools/client-load and tests/tools/robustness, and what they must know of a cluster.
 
 use std::process::Stdio;
 

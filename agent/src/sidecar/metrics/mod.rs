@@ -364,7 +364,7 @@ mod tests {
         let text = encoded(&registry);
         let samples = text.lines().filter(|line| !line.starts_with('#'));
         let names: BTreeSet<_> = samples.filter_map(|line| line.split(['{', ' ']).next()).collect();
-        let listed = include_str!("../../../../tests/monitoring/exported/muster-agent.txt");
+        let listed = include_str!("../../../../tests/deploy/monitoring/exported/muster-agent.txt");
         assert_eq!(
             names.into_iter().collect::<Vec<_>>(),
             listed.lines().collect::<Vec<_>>()

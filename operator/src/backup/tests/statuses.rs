@@ -1,4 +1,4 @@
-//! Reconciles EtcdBackups and schedules, and records their statuses for `tests/gitops`. The test acts as the CronJob
+//! Reconciles EtcdBackups and schedules, and records their statuses for `tests/deploy/gitops`. The test acts as the CronJob
 //! and Job controllers and the kubelet.
 
 use k8s_openapi::jiff::Timestamp;

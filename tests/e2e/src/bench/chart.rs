@@ -22,10 +22,7 @@ pub(super) struct Row {
 /// Draws the rows as SVG.
 pub(super) fn draw(title: &str, rows: &[Row]) -> String {
     let mut svg = page(title, WIDTH, LEGEND + ROW * rows.len() as f64 + MARGIN / 2.0);
-    for (class, x, name) in [
-        ("bar", LEFT, "Muster"),
-        ("floor", LEFT + 90.0, "A plain StatefulSet"),
-    ] {
+    for (class, x, name) in [("bar", LEFT, "Muster"), ("floor", LEFT + 90.0, "A plain StatefulSet")] {
         rectangle(&mut svg, class, [x, MARGIN, BAR, BAR]);
         text(&mut svg, "small", x + BAR + 6.0, MARGIN + BAR - 2.0, name);
     }

@@ -104,7 +104,10 @@ impl Results {
             "Seconds: the median, and the least and the most. Each step begins at a cluster that has been at rest for 6 s, unless it is right after another. The plain StatefulSet has the same pods, without TLS.\n",
         );
         for (etcd, dns) in self.columns() {
-            let _ = writeln!(text, "\n| etcd {etcd}, {dns} DNS | seconds | plain StatefulSet |\n|---|--:|--:|");
+            let _ = writeln!(
+                text,
+                "\n| etcd {etcd}, {dns} DNS | seconds | plain StatefulSet |\n|---|--:|--:|"
+            );
             for (step, held_against) in STEPS {
                 let _ = writeln!(
                     text,

@@ -1,6 +1,6 @@
 //! The churn run: several clients, random scaling and random faults. What the
 //! clients saw is written down, and checked by a program that knows nothing
-//! of Muster (tests/churn-check).
+//! of Muster (tests/tools/churn-check).
 //!
 //! ```text
 //!   seed ── schedule ── faults ──→ the cluster ←── clients ── history.jsonl ──┐
@@ -241,12 +241,12 @@ async fn play(cluster: &Cluster<'_>, schedule: &Schedule, start: Instant, faults
     Ok(size)
 }
 
-/// The path of tests/churn-check, once it is built.
+/// The path of tests/tools/churn-check, once it is built.
 fn judge(world: &World) -> PathBuf {
     world.bed.root().join("out/churn-check")
 }
 
-/// Runs tests/churn-check over the history.
+/// Runs tests/tools/churn-check over the history.
 async fn check(cx: &Ctx, folder: &Path) -> Result<()> {
     let output = Command::new(judge(&cx.world))
         .arg(folder)

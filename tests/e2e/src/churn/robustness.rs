@@ -1,4 +1,4 @@
-//! etcd's own robustness checker as the judge of a churn run (tests/robustness).
+//! etcd's own robustness checker as the judge of a churn run (tests/tools/robustness).
 
 use std::cell::Cell;
 use std::time::Duration;

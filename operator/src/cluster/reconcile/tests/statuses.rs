@@ -1,4 +1,4 @@
-//! Reconciles an EtcdCluster through its life, and records its statuses for `tests/gitops`. The test plays the
+//! Reconciles an EtcdCluster through its life, and records its statuses for `tests/deploy/gitops`. The test plays the
 //! StatefulSet controller, the kubelet and the agents.
 
 use muster_api::Reason;

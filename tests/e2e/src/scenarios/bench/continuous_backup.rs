@@ -1,6 +1,6 @@
 //! The figures of continuous backup. Verdicts are printed and not asserted: tests/BENCHMARKS.md has the method.
 //!
-//! Only the loss needs Kubernetes. For the others, tests/client-load runs etcd and the image's `muster-backup` by itself.
+//! Only the loss needs Kubernetes. For the others, tests/tools/client-load runs etcd and the image's `muster-backup` by itself.
 
 use std::env;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! What the health checks of Argo CD and Flux need from the API server. `tests/gitops` runs the checks themselves.
+//! What the health checks of Argo CD and Flux need from the API server. `tests/deploy/gitops` runs the checks themselves.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};

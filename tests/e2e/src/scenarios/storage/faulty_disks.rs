@@ -111,7 +111,7 @@ async fn follower(cx: &Ctx) -> Result<()> {
 }
 
 async fn chart(cx: &Ctx) -> Result<()> {
-    let helm = Helm::new(cx, "shop", "tests/chart/parent").await?;
+    let helm = Helm::new(cx, "shop", "tests/deploy/chart/parent").await?;
     let values = "etcd.persistence.storageClass=sized,etcd.persistence.size=640Mi";
     helm.apply("install", &["--set", values]).await?;
     let cluster = cx.cluster("shop-etcd").without_tls();

@@ -1,4 +1,4 @@
-//! An open-loop load of writes, and what its clients noticed. tests/client-load/report.go defines the figures.
+//! An open-loop load of writes, and what its clients noticed. tests/tools/client-load/report.go defines the figures.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -36,7 +36,7 @@ pub(super) struct Group {
     pub(super) request: Request,
 }
 
-/// What a group sends. tests/client-load/requests.go defines them.
+/// What a group sends. tests/tools/client-load/requests.go defines them.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(super) enum Request {
     Put,

@@ -1,4 +1,4 @@
-//! Throughput beside the same etcd without Muster. This file makes the clusters; tests/client-load measures and compares.
+//! Throughput beside the same etcd without Muster. This file makes the clusters; tests/tools/client-load measures and compares.
 
 use std::path::PathBuf;
 

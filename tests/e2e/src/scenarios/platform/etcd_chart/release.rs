@@ -23,7 +23,7 @@ pub(super) struct Release<'a> {
 impl<'a> Release<'a> {
     pub(super) async fn new(cx: &'a Ctx, values: &[&str]) -> Result<Self> {
         Ok(Self {
-            helm: Helm::new(cx, "shop", "tests/chart/parent").await?,
+            helm: Helm::new(cx, "shop", "tests/deploy/chart/parent").await?,
             cluster: cx.cluster("shop-etcd").without_tls(),
             values: values.iter().map(ToString::to_string).collect(),
         })

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-const releases = "../compatibility/releases"
+const releases = "../../compatibility/releases"
 
 // released returns the fixtures that match the pattern, in all releases.
 func released(t *testing.T, pattern string) []string {

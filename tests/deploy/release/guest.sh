@@ -3,9 +3,9 @@
 # they leave the cluster as they found it. The test cluster plays the foreign one, and enforces NetworkPolicies.
 set -euo pipefail
 # shellcheck source=hack/lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/../../hack/lib.sh"
-# shellcheck source=tests/release/lib.sh
-source tests/release/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../../../hack/lib.sh"
+# shellcheck source=tests/deploy/release/lib.sh
+source tests/deploy/release/lib.sh
 
 guest() { make "$1" "CONTEXT=$context" "REGISTRY=$REGISTRY" PULL_SECRET=theirs/registry "${@:2}"; }
 

@@ -1,6 +1,6 @@
 # What the alerts are quiet about: a roll-out, a cluster that hibernates, and members that join. Each story plays every alert,
 # and asks at its end whether one has fired at any time. Time is in minutes.
-rule_files: [../../../deploy/monitoring/alerts.yaml]
+rule_files: [../../../../deploy/monitoring/alerts.yaml]
 evaluation_interval: 1m
 tests:
 

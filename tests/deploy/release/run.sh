@@ -3,9 +3,9 @@
 # TLS and a password. The test cluster is new and is given no image of Muster, so its nodes must pull them.
 set -euo pipefail
 # shellcheck source=hack/lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/../../hack/lib.sh"
-# shellcheck source=tests/release/lib.sh
-source tests/release/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../../../hack/lib.sh"
+# shellcheck source=tests/deploy/release/lib.sh
+source tests/deploy/release/lib.sh
 
 RELEASE=out/release
 

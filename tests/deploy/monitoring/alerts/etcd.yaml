@@ -1,5 +1,5 @@
 # The alerts under the names of etcd's mixin: each fires for what it is about. Time is in minutes.
-rule_files: [../../../deploy/monitoring/alerts.yaml]
+rule_files: [../../../../deploy/monitoring/alerts.yaml]
 evaluation_interval: 1m
 tests:
 

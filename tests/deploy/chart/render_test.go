@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	deploy = "../../deploy"
+	deploy = "../../../deploy"
 	chart  = deploy + "/chart"
 )
 

@@ -35,7 +35,7 @@ const NOT_EVERYWHERE: &[&str] = &[
 ];
 
 fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")
 }
 
 fn read(path: &str) -> String {
@@ -85,7 +85,7 @@ fn queries_of(dashboard: &Value, found: &mut Vec<String>) {
 
 #[test]
 fn each_query_asks_for_metrics_that_are_exported() {
-    let exported = |program| read(&format!("tests/monitoring/exported/{program}.txt"));
+    let exported = |program| read(&format!("tests/deploy/monitoring/exported/{program}.txt"));
     let own = ["muster-agent", "muster-archiver", "muster-operator"]
         .map(exported)
         .concat();
@@ -135,7 +135,7 @@ fn each_alert_of_etcds_mixin_is_here() {
 #[test]
 fn each_alert_is_explained_and_played() {
     let document = read("docs/reference/metrics-and-alerts.md");
-    let stories = read_all("tests/monitoring/alerts").concat();
+    let stories = read_all("tests/deploy/monitoring/alerts").concat();
     for name in names(&alerts()) {
         assert!(
             document.contains(&format!("| `{name}` |")),

@@ -56,12 +56,12 @@ func TestHelmIsNotNeededForTheManifestsInOneFileNorForKustomize(t *testing.T) {
 	if testbed == "" {
 		t.Skip("the test bed does not run")
 	}
-	install, err := os.ReadFile("../../deploy/install.yaml")
+	install, err := os.ReadFile("../../../deploy/install.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	dryRun(t, string(install))
-	customized, err := exec.Command(testbed, "kubectl", "kustomize", "../../deploy").Output()
+	customized, err := exec.Command(testbed, "kubectl", "kustomize", "../../../deploy").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

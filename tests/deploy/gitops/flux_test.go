@@ -23,7 +23,7 @@ type healthCheck struct {
 // documentedChecks returns the healthCheckExprs that users copy from the manual.
 func documentedChecks(t *testing.T) []healthCheck {
 	t.Helper()
-	page := read(t, "../../docs/integrations/gitops.md")
+	page := read(t, "../../../docs/integrations/gitops.md")
 	block := regexp.MustCompile("```yaml\n([^`]*healthCheckExprs:[^`]*)```").FindSubmatch(page)
 	if block == nil {
 		t.Fatal("the manual has no healthCheckExprs")

@@ -16,7 +16,7 @@ func script(t *testing.T, object *unstructured.Unstructured) string {
 	var patch struct {
 		Data map[string]string `json:"data"`
 	}
-	if err := yaml.UnmarshalStrict(read(t, "../../deploy/argocd/health.yaml"), &patch); err != nil {
+	if err := yaml.UnmarshalStrict(read(t, "../../../deploy/argocd/health.yaml"), &patch); err != nil {
 		t.Fatal(err)
 	}
 	key := "resource.customizations.health." + object.GroupVersionKind().Group + "_" + object.GetKind()

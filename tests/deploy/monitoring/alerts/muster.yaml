@@ -1,5 +1,5 @@
 # The alerts of agents and operator: each fires for what it is about. Time is in minutes.
-rule_files: [../../../deploy/monitoring/alerts.yaml]
+rule_files: [../../../../deploy/monitoring/alerts.yaml]
 evaluation_interval: 1m
 tests:
 

@@ -1,5 +1,5 @@
 # The alerts of continuous backup. Time is in minutes.
-rule_files: [../../../deploy/monitoring/alerts.yaml]
+rule_files: [../../../../deploy/monitoring/alerts.yaml]
 evaluation_interval: 1m
 tests:
 
