@@ -121,7 +121,7 @@ impl Access {
 /// Whether a cluster can be backed up now.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Reachability {
-    Open(Access),
+    Open(Box<Access>),
     /// It cannot, until this cause is resolved.
     Closed(BackupCause),
 }
@@ -144,7 +144,7 @@ impl Reachability {
             return closed(Reason::Hibernated, message);
         }
         match set.filter(|set| replicas(*set) > 0) {
-            Some(set) => Self::Open(Access::new(cluster, set)),
+            Some(set) => Self::Open(Box::new(Access::new(cluster, set))),
             None => {
                 let message = format!("EtcdCluster {name} has no pods yet. The backup starts once it does.");
                 closed(Reason::ClusterNotRunning, message)
