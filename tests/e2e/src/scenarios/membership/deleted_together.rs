@@ -77,8 +77,10 @@ async fn chart(cx: &Ctx) -> Result<()> {
     let mut losses = Vec::new();
     for row in ROWS {
         let mut fewest = 3;
+        // The two pods are the followers. A leader would stop late even without turns, because it first hands over.
+        let round = cluster.leader().await? + 1;
         tokio::select! {
-            result = play(&cluster, row, 3, 0) => result?,
+            result = play(&cluster, row, 3, round) => result?,
             result = count_running(&cluster, &mut fewest) => result?,
         }
         losses.extend((fewest != 2).then_some((row, fewest)));
