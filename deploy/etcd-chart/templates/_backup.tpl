@@ -134,7 +134,7 @@ REFUSED: VALUES.{{ $group }} has no value {{ $key }}, only {{ replace " " ", " $
 {{- end }}
 {{- if $saving.enabled }}
 {{- if not $start.enabled }}
-WARNING: VALUES.disasterRecovery only saves snapshots. After a lost quorum, run kubectl muster recover; to restore one, install with startFromSnapshot.
+WARNING: VALUES.disasterRecovery only saves snapshots. After a lost quorum, run kubectl muster recover; to restore a snapshot, install with startFromSnapshot.
 {{- end }}
 {{- if not (regexMatch "^[1-9][0-9]*$" (include "muster-etcd.text" $saving.cronjob.snapshotHistoryLimit)) }}
 REFUSED: VALUES.disasterRecovery.cronjob.snapshotHistoryLimit must be 1 or more. For example, set VALUES.disasterRecovery.cronjob.snapshotHistoryLimit=48
