@@ -236,6 +236,8 @@ impl Fault {
                 etcd.and(agent)?;
             }
             Self::PauseEtcd if matches!(story, Story::Steady(..)) => return pause(cluster, [subject]),
+            // No other seat can lead, and a wait for a leader would outlast the agent's timeout for the held request.
+            Self::PauseEtcd if story == Story::Recover => return pause(cluster, [subject]),
             Self::PauseEtcd => return pause_leader(cluster, subject).await,
             Self::PauseOthers => return pause(cluster, (0..story.members_before()).filter(|seat| *seat != subject)),
             Self::Lose | Self::FailEtcdutl | Self::QuorumReturns | Self::Nothing => {}
