@@ -12,6 +12,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source=hack/stages.sh
 source hack/stages.sh
 
+[[ $(uname -s) == Linux ]] || die "'make test' needs Linux. With a cluster such as kind, try 'make e2e CONTEXT=NAME'"
+
 ON_CLUSTER=(scenarios churn healing)
 NEED_ROOT=(faults "${ON_CLUSTER[@]}")
 QUICK=(product model scaling)
@@ -119,7 +121,6 @@ finish() {
 }
 
 [[ ${1:-} != --list ]] || exec printf '%s\n' "${ALL[@]}"
-[[ $(uname -s) == Linux ]] || die "'make test' needs Linux. With a cluster such as kind, try 'make e2e CONTEXT=NAME'"
 rm -rf "$RESULTS"
 mkdir -p "$RESULTS" && touch "$RESULTS/stages.tsv" || exit
 (($#)) || set -- all
