@@ -36,7 +36,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
 use self::plan::{Defragmenter, INITIAL_DELAY};
-use self::step::{Activity, BATCH, DefragStep, INTERVAL, Scene};
+use self::step::{Activity, BATCH, Batch, DefragStep, INTERVAL, Scene};
 use super::members::{self, Member, RESPONSE_TIMEOUT};
 use crate::etcd::{DatabaseUsage, Failure};
 use crate::sidecar::context::Context;
@@ -69,7 +69,7 @@ impl Defrag {
             input,
             step: sender,
             plan: Defragmenter::default(),
-            measured: None,
+            measured: Default::default(),
         };
         Self {
             ctx: ctx.clone(),
@@ -117,7 +117,7 @@ struct DefragWorker {
     step: watch::Sender<DefragStep>,
     plan: Defragmenter,
     /// The result of [`DefragStep::Measure`] for the next decision, and the time that it took.
-    measured: Option<(u64, Duration)>,
+    measured: (Batch, Duration),
 }
 
 impl DefragWorker {
@@ -128,13 +128,13 @@ impl DefragWorker {
                 pause = self.turn().await.unwrap_or(INTERVAL);
             }
             self.step.send_replace(DefragStep::Idle);
-            self.measured = None;
+            self.measured = Default::default();
         }
     }
 
     /// Does what is due, and returns the time until the next check.
     async fn turn(&mut self) -> Option<Duration> {
-        let (batch, took) = self.measured.take().unzip();
+        let (batch, took) = std::mem::take(&mut self.measured);
         let read = members::read(&self.ctx, &self.options).await;
         let read =
             read.inspect_err(|error| tracing::debug!(%error, "cannot read the members and their database sizes"));
@@ -166,7 +166,7 @@ impl DefragWorker {
             let outcome = self.take(&step, &members).await.map_err(|error| error.to_string());
             self.plan.record(&scene, &step, outcome, self.ctx.now());
             // A wait can last for days, and must not keep the disk busy.
-            let rest = 20 * took.filter(|_| matches!(step, DefragStep::Wait(_))).unwrap_or_default();
+            let rest = 20 * took * u32::from(matches!(step, DefragStep::Wait(_)));
             return Some(step.pause(scene.is_full()).max(rest));
         }
     }
@@ -177,7 +177,10 @@ impl DefragWorker {
             DefragStep::Measure => {
                 let (file, start) = (self.ctx.config.data_dir().join("member/snap/db"), self.ctx.now());
                 let bytes = spawn_blocking(move || largest_run(&file, BATCH)).await.ok().flatten();
-                self.measured = Some((bytes.unwrap_or(u64::MAX), self.ctx.now().since(start)));
+                self.measured = (
+                    bytes.map_or(Batch::Unreadable, Batch::Bytes),
+                    self.ctx.now().since(start),
+                );
             }
             DefragStep::TransferLeadership => Followers::new(&self.ctx).transfer_leadership().await?,
             DefragStep::Defragment(id, _) => {

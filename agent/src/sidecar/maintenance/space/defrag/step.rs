@@ -6,6 +6,7 @@ use muster_api::reasons::cure::Setting;
 use muster_membership::{MemberId, Time};
 
 use super::super::members::{Details, Member};
+use super::super::room::budget::usable;
 use super::super::room::message::gibibytes;
 use crate::wording::name_of;
 
@@ -29,6 +30,15 @@ pub(crate) struct Activity {
     pub(crate) compacts: bool,
 }
 
+/// What the previous step found out about the largest [`BATCH`]. All members have the same revisions.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) enum Batch {
+    #[default]
+    Unmeasured,
+    Unreadable,
+    Bytes(u64),
+}
+
 /// What the leader's agent sees.
 #[derive(Debug, Clone, Copy)]
 pub(in super::super) struct Scene<'a> {
@@ -37,8 +47,7 @@ pub(in super::super) struct Scene<'a> {
     pub(crate) activity: Activity,
     /// The maintenance window, if it is closed.
     pub(crate) closed_window: Option<&'a str>,
-    /// The bytes of the largest [`BATCH`], if the previous step has measured them. All members have the same revisions.
-    pub(crate) batch: Option<u64>,
+    pub(crate) batch: Batch,
     pub(crate) now: Time,
 }
 
@@ -114,20 +123,29 @@ pub(super) fn ensure_copy(scene: &Scene<'_>, member: &Member, live: u64, margin:
     if details.sends > 0 {
         return Err(waits(member, "it is sending a snapshot, for example for a backup"));
     }
-    let spare = (details.room.memory_bytes).map(|limit| (limit / 4 * 3).saturating_sub(details.heap));
-    let spare = spare.or(details.room.spare_memory_bytes).unwrap_or(u64::MAX);
-    let memory = 2 * live.min(scene.batch.unwrap_or(live));
     // The pages of the copy are less full than those that were written one by one.
     let disk = live + live / 4 + margin;
-    let why = if disk > details.free {
-        let (size, more) = (name_of(Setting::VolumeSize), gibibytes(disk - details.free));
-        format!("its volume has no space for the copy, so raise {size} by {more}")
-    } else if memory > spare {
-        scene.batch.ok_or(DefragStep::Measure)?;
-        let more = gibibytes(2 * (memory - spare));
-        format!("it may have too little memory for the copy, so raise etcd's memory limit by {more}")
-    } else {
-        return Ok(());
+    let spare = (details.room.memory_bytes).map(|limit| usable(limit).saturating_sub(details.heap));
+    let spare = spare.or(details.room.spare_memory_bytes).unwrap_or(u64::MAX);
+    let why = match scene.batch {
+        _ if disk > details.free => {
+            let (size, more) = (name_of(Setting::VolumeSize), gibibytes(disk - details.free));
+            format!("its volume has no space for the copy, so raise {size} by {more}")
+        }
+        _ if 2 * live <= spare => return Ok(()),
+        Batch::Unmeasured => return Err(DefragStep::Measure),
+        Batch::Unreadable => {
+            let more = gibibytes(2 * (2 * live - spare));
+            format!(
+                "the leader's agent cannot read its database to measure the memory for the copy, and tries again. If that \
+                 keeps failing, raise etcd's memory limit by {more}"
+            )
+        }
+        Batch::Bytes(bytes) if 2 * bytes <= spare => return Ok(()),
+        Batch::Bytes(bytes) => {
+            let more = gibibytes(2 * (2 * bytes.min(live) - spare));
+            format!("it may have too little memory for the copy, so raise etcd's memory limit by {more}")
+        }
     };
     Err(waits(member, &why))
 }

@@ -72,7 +72,7 @@ fn scene(members: &[Member], minute: u64) -> Scene<'_> {
         members,
         activity: Activity::default(),
         closed_window: None,
-        batch: None,
+        batch: Batch::Unmeasured,
         now: Time(minute * 60_000),
     }
 }
@@ -257,12 +257,13 @@ fn details_of(member: &mut Member) -> &mut Details {
 fn the_largest_batch_is_measured_unless_all_the_data_fits_beside_the_heap() {
     // An agent of an earlier release reports no limit.
     for (limit, heap, batch, expected) in [
-        (Some(400), 100, None, "Defragment("),
-        (Some(400), 101, None, "Measure"),
-        (Some(400), 200, Some(50), "Defragment("),
-        (Some(400), 200, Some(51), "memory limit by 1Gi"),
-        (None, 0, Some(10), "Defragment("),
-        (None, 0, Some(11), "memory limit by 1Gi"),
+        (Some(400), 100, Batch::Unmeasured, "Defragment("),
+        (Some(400), 101, Batch::Unmeasured, "Measure"),
+        (Some(400), 101, Batch::Unreadable, "cannot read its database"),
+        (Some(400), 200, Batch::Bytes(50 * MIB), "Defragment("),
+        (Some(400), 200, Batch::Bytes(51 * MIB), "memory limit by 1Gi"),
+        (None, 0, Batch::Bytes(10 * MIB), "Defragment("),
+        (None, 0, Batch::Bytes(11 * MIB), "memory limit by 1Gi"),
     ] {
         let mut members = [small(1), large(2), small(3)];
         let details = details_of(&mut members[1]);
@@ -270,7 +271,7 @@ fn the_largest_batch_is_measured_unless_all_the_data_fits_beside_the_heap() {
         details.room.memory_bytes = limit.map(|it| it * MIB);
         details.room.spare_memory_bytes = Some(20 * MIB);
         let step = Defragmenter::default().decide(&Scene {
-            batch: batch.map(|it| it * MIB),
+            batch,
             ..scene(&members, 0)
         });
         assert!(format!("{step:?}").contains(expected), "{expected}: {step:?}");

@@ -22,6 +22,11 @@ const RECOVERY: Duration = Duration::from_secs(30);
 /// The writes count as continuing for this long after they have filled a WAL file.
 const CONTINUING: Duration = Duration::from_secs(600);
 
+/// The part of a memory limit that the Raft log and a defragmentation may take.
+pub(crate) fn usable(limit: u64) -> u64 {
+    limit / 4 * 3
+}
+
 /// How much of its Raft log etcd keeps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Retention {
@@ -118,7 +123,10 @@ impl Measured<'_> {
 
         let longest = writes.bytes_per_entry * self.retention.entries();
         let stopping_helps = writes.held.saturating_sub(2 * WAL_FILE).saturating_add(without) < longest;
-        let allowed = self.memory / 4 * if self.quiet < CONTINUING { 2 } else { 3 };
+        let allowed = match self.quiet < CONTINUING {
+            true => self.memory / 2,
+            false => usable(self.memory),
+        };
         // A burst begins like a flood, so no forecast counts while the log is small.
         let is_large = writes.held > self.memory / 4;
         lacks_volume || is_large && stopping_helps && longest.min(writes.held.saturating_add(with_room)) > allowed

@@ -5,13 +5,13 @@ use muster_api::protocol::status_report::RoomReport;
 use muster_api::reasons::cure::Setting;
 use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES, SNAPSHOT_COUNT};
 
-use super::budget::{Lack, Measured};
+use super::budget::{Lack, Measured, usable};
 use crate::wording::name_of;
 
 /// The report about `pod`. `size_field` names what bounds the size of its volume.
 pub(crate) fn report(measured: &Measured<'_>, was_fatal: bool, pod: &str, size_field: &str) -> RoomReport {
     let lack = measured.lack(measured.retention);
-    let spare = (measured.memory / 4 * 3).saturating_sub(measured.in_memory());
+    let spare = usable(measured.memory).saturating_sub(measured.in_memory());
     RoomReport {
         shortage: measured.is_short().then(|| message(measured, lack, pod, size_field)),
         log_is_too_long: lack != Lack::default(),

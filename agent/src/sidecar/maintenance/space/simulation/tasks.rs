@@ -7,7 +7,7 @@ use muster_membership::{ClusterId, EtcdStatus, Identity, MemberId, Time};
 
 use super::super::compaction::plan::{Compactor, Finding, Survey};
 use super::super::defrag::plan::INITIAL_DELAY;
-use super::super::defrag::step::{Activity, DefragStep, Scene};
+use super::super::defrag::step::{Activity, Batch, DefragStep, Scene};
 use super::super::members::{Details, Member};
 use super::super::message::explain;
 use super::super::quota_alarm::{self, may_disarm};
@@ -68,12 +68,12 @@ impl World {
                 ..self.activity
             },
             closed_window: None,
-            batch: None,
+            batch: Batch::Unmeasured,
             now: Time(end * 1_000),
         };
         agent.step = agent.defragmenter.decide(&scene);
         if agent.step == DefragStep::Measure {
-            scene.batch = Some(self.etcd.copy_memory() / 2);
+            scene.batch = Batch::Bytes(self.etcd.copy_memory() / 2);
             agent.step = agent.defragmenter.decide(&scene);
         }
         let mut after = None;
