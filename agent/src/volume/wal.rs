@@ -130,31 +130,24 @@ pub fn changes_membership_after(data: &Path, index: u64) -> Result<bool> {
 
 /// An upper bound on the raft indexes in the WAL. etcd must be stopped.
 pub fn last_index(data: &Path) -> Result<u64> {
-    let Some(path) = segments(data)?.pop() else {
-        return Ok(0);
-    };
-    let mut last = first_index(&path).unwrap_or(0);
-    let note = |kind, [_, _, _, at]: [u64; 4]| {
-        if kind == TYPE_ENTRY {
-            last = last.max(at);
-        }
-        false
-    };
-    let file = File::open(&path).map_err(VolumeError::io("read", &path))?;
-    find_record(BufReader::new(file), note).map_err(VolumeError::io("read", &path))?;
-    Ok(last)
+    Ok(pick_entry(data, |last, next| std::cmp::max_by_key(last, next, |it| it.1))?.1)
 }
 
-/// The term and index of the last entry in the newest segment, or 0 and the segment's first index if it has none. Unlike
-/// [`last_index`], this also changes when a new leader overwrites uncommitted entries.
+/// The term and index of the last entry. Unlike [`last_index`], this also changes when a new leader overwrites
+/// uncommitted entries.
 pub fn last_entry(data: &Path) -> Result<(u64, u64)> {
+    pick_entry(data, |_, next| next)
+}
+
+/// Reduces the terms and indexes of the newest segment's entries, starting from 0 and the segment's first index.
+fn pick_entry(data: &Path, pick: impl Fn((u64, u64), (u64, u64)) -> (u64, u64)) -> Result<(u64, u64)> {
     let Some(path) = segments(data)?.pop() else {
         return Ok((0, 0));
     };
     let mut last = (0, first_index(&path).unwrap_or(0));
     let note = |kind, [_, _, term, index]: [u64; 4]| {
         if kind == TYPE_ENTRY {
-            last = (term, index);
+            last = pick(last, (term, index));
         }
         false
     };
