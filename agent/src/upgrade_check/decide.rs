@@ -70,10 +70,10 @@ impl Lockout {
                  followed by -previous",
             ),
             Self::Rejected => Risky.because(
-                "etcd rejects the root password of the new pods, which need the present one to change it. Add that to their \
-                 Secret under the password's key followed by -previous (by default etcd-root-password-previous), or set \
-                 auth.rbac.previousRootPassword beside rootPassword. If you have just edited the Secret of the running \
-                 pods, wait 2 min instead",
+                "etcd rejects the root password of the new pods, which need the present one to change it. Add that to the \
+                 Secret in auth.rbac.existingSecret, under the password's key followed by -previous (by default \
+                 etcd-root-password-previous), or set auth.rbac.previousRootPassword beside rootPassword. If you have \
+                 just edited the Secret of the running pods, wait 2 min instead",
             ),
         }
     }
