@@ -1,4 +1,4 @@
-//! The order to roll a cluster back in place, and its progress. See docs/guides/restore.md.
+//! The order to roll a cluster back in place, and its progress. See docs/guides/rollback.md.
 
 use std::fmt;
 use std::str::FromStr;

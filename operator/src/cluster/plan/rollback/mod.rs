@@ -1,4 +1,4 @@
-//! Plans a rollback in place, from the annotation to the agents' request and the Job. See docs/guides/restore.md.
+//! Plans a rollback in place, from the annotation to the agents' request and the Job. See docs/guides/rollback.md.
 //!
 //! ```text
 //!   order ─▶ guards ─▶ Job ─▶ request ─▶ the Job stages the snapshot ─▶ the agents switch ─▶ Completed

@@ -8,7 +8,7 @@ use super::steps;
 use crate::cluster::Cluster;
 use crate::wait::{secs, until};
 
-/// Orders a rollback of the current cluster, as docs/guides/restore.md describes; returns the annotation's value.
+/// Orders a rollback of the current cluster, as docs/guides/rollback.md describes; returns the annotation's value.
 pub(crate) async fn order(demo: &Cluster<'_>, source: &str) -> Result<String> {
     let status = steps::status(demo).await?;
     let id = status["clusterID"].as_str().context("no cluster ID")?;
