@@ -1,6 +1,6 @@
 //! Reads and watches the StatefulSet that owns this pod, and reads the EtcdCluster that owns the StatefulSet.
 
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -28,10 +28,43 @@ use tokio::sync::watch;
 use super::stateful_set::SeatSet;
 use super::{Kubernetes, cluster, replacement};
 use crate::net::backoff::Backoff;
+use crate::process::runtime::send_change;
 
 /// The initial and maximum backoff before a failed watch is restarted. Jitter can double them.
 const MIN_BACKOFF: Duration = Duration::from_millis(150);
 const MAX_BACKOFF: Duration = Duration::from_secs(6);
+
+/// What the StatefulSet showed at the last read or watch event.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Settings {
+    pub(crate) installer: Installer,
+    pub(crate) leader_change: LeaderChange,
+    pub(crate) replicas: Option<u32>,
+    /// The operator's request to confirm the member list.
+    pub(crate) question: Option<String>,
+    /// The listener that the operator wants peer URLs to point to.
+    pub(crate) peer_listener: Option<PeerListener>,
+    /// The requested state of etcd authentication.
+    pub(crate) auth: AuthWish,
+    /// The digest of the declared users.
+    pub(crate) users: Option<String>,
+    /// The target version of a requested downgrade.
+    pub(crate) downgrade: Option<MinorVersion>,
+    /// Whether members without a seat must be removed.
+    pub(crate) retires: bool,
+    /// Whether there is a member replacement order.
+    pub(crate) has_order: bool,
+    /// Whether a rollback is announced.
+    pub(crate) has_rollback: bool,
+    pub(crate) early_compaction: EarlyCompaction,
+    pub(crate) defragmentation: Defragmentation,
+    pub(crate) slow_disk_policy: SlowDiskPolicy,
+    pub(crate) sick_member_policy: SickMemberPolicy,
+    /// Whether a rollout is in progress.
+    pub(crate) rolls: bool,
+    /// See [`SeatSet::size_limit`].
+    pub(crate) size_limit: Option<u64>,
+}
 
 /// Reads the StatefulSet that owns this pod. The getters return cached values from the last read or watch event.
 #[derive(Debug)]
@@ -43,23 +76,7 @@ pub(crate) struct WorkloadReader {
     cluster: watch::Sender<Option<String>>,
     /// The EtcdCluster, or else the StatefulSet.
     subject: watch::Sender<Option<ObjectReference>>,
-    installer: watch::Sender<Installer>,
-    leader_change: watch::Sender<LeaderChange>,
-    replicas: watch::Sender<Option<u32>>,
-    question: watch::Sender<Option<String>>,
-    peer_listener: watch::Sender<Option<PeerListener>>,
-    auth: watch::Sender<AuthWish>,
-    users: watch::Sender<Option<String>>,
-    downgrade: watch::Sender<Option<MinorVersion>>,
-    retires: watch::Sender<bool>,
-    has_order: watch::Sender<bool>,
-    has_rollback: watch::Sender<bool>,
-    early_compaction: watch::Sender<EarlyCompaction>,
-    defragmentation: watch::Sender<Defragmentation>,
-    slow_disk_policy: watch::Sender<SlowDiskPolicy>,
-    sick_member_policy: watch::Sender<SickMemberPolicy>,
-    rolls: watch::Sender<bool>,
-    size_limit: watch::Sender<Option<u64>>,
+    settings: watch::Sender<Arc<Settings>>,
 }
 
 impl WorkloadReader {
@@ -69,23 +86,14 @@ impl WorkloadReader {
             owner: Mutex::default(),
             cluster: watch::Sender::new(None),
             subject: watch::Sender::new(None),
-            leader_change: watch::Sender::default(),
-            installer: watch::Sender::new(Installer::Operator),
-            replicas: watch::Sender::new(None),
-            question: watch::Sender::new(None),
-            peer_listener: watch::Sender::new(None),
-            auth: watch::Sender::new(AuthWish::Nothing),
-            users: watch::Sender::new(None),
-            downgrade: watch::Sender::new(None),
-            retires: watch::Sender::new(false),
-            has_order: watch::Sender::new(false),
-            has_rollback: watch::Sender::new(false),
-            early_compaction: watch::Sender::new(EarlyCompaction::Disabled),
-            defragmentation: watch::Sender::new(Defragmentation::MANUAL),
-            slow_disk_policy: watch::Sender::new(SlowDiskPolicy::Report),
-            sick_member_policy: watch::Sender::new(SickMemberPolicy::Report),
-            rolls: watch::Sender::new(false),
-            size_limit: watch::Sender::new(None),
+            // Nothing automatic is done until the StatefulSet has been read.
+            settings: watch::Sender::new(Arc::new(Settings {
+                early_compaction: EarlyCompaction::Disabled,
+                defragmentation: Defragmentation::MANUAL,
+                slow_disk_policy: SlowDiskPolicy::Report,
+                sick_member_policy: SickMemberPolicy::Report,
+                ..Settings::default()
+            })),
         }
     }
 
@@ -96,85 +104,11 @@ impl WorkloadReader {
 
     /// Whether the etcd chart runs this cluster.
     pub(crate) fn is_of_chart(&self) -> bool {
-        self.installer() == Installer::Chart
+        self.settings().installer == Installer::Chart
     }
 
-    pub(crate) fn installer(&self) -> Installer {
-        *self.installer.borrow()
-    }
-
-    pub(crate) fn leader_change(&self) -> LeaderChange {
-        *self.leader_change.borrow()
-    }
-
-    pub(crate) fn replicas(&self) -> Option<u32> {
-        *self.replicas.borrow()
-    }
-
-    /// The operator's request to confirm the member list.
-    pub(crate) fn question(&self) -> Option<String> {
-        self.question.borrow().clone()
-    }
-
-    /// The listener that the operator wants peer URLs to point to.
-    pub(crate) fn peer_listener(&self) -> Option<PeerListener> {
-        *self.peer_listener.borrow()
-    }
-
-    /// The requested state of etcd authentication.
-    pub(crate) fn auth(&self) -> AuthWish {
-        *self.auth.borrow()
-    }
-
-    /// The digest of the declared users.
-    pub(crate) fn users(&self) -> Option<String> {
-        self.users.borrow().clone()
-    }
-
-    /// The target version of a requested downgrade.
-    pub(crate) fn downgrade(&self) -> Option<MinorVersion> {
-        *self.downgrade.borrow()
-    }
-
-    /// Whether members without a seat must be removed.
-    pub(crate) fn retires(&self) -> bool {
-        *self.retires.borrow()
-    }
-
-    /// Whether there is a member replacement order.
-    pub(crate) fn has_order(&self) -> bool {
-        *self.has_order.borrow()
-    }
-
-    /// Whether a rollback is announced.
-    pub(crate) fn has_rollback(&self) -> bool {
-        *self.has_rollback.borrow()
-    }
-
-    pub(crate) fn early_compaction(&self) -> EarlyCompaction {
-        *self.early_compaction.borrow()
-    }
-
-    pub(crate) fn defragmentation(&self) -> Defragmentation {
-        self.defragmentation.borrow().clone()
-    }
-
-    pub(crate) fn slow_disk_policy(&self) -> SlowDiskPolicy {
-        *self.slow_disk_policy.borrow()
-    }
-
-    pub(crate) fn sick_member_policy(&self) -> SickMemberPolicy {
-        *self.sick_member_policy.borrow()
-    }
-
-    /// Whether a rollout is in progress.
-    pub(crate) fn rolls(&self) -> bool {
-        *self.rolls.borrow()
-    }
-
-    /// See [`SeatSet::size_limit`].
-    pub(crate) fn size_limit(&self) -> Option<u64> {
-        *self.size_limit.borrow()
+    pub(crate) fn settings(&self) -> Arc<Settings> {
+        self.settings.borrow().clone()
     }
 
     /// The object that Events are about, as it becomes known: the EtcdCluster, or the StatefulSet where there is none.
@@ -247,7 +181,7 @@ impl WorkloadReader {
                     match &set {
                         Some(set) => self.note(set),
                         // A recreated StatefulSet will specify its own listener.
-                        None => _ = self.peer_listener.send_replace(None),
+                        None => self.settings.send_modify(|it| Arc::make_mut(it).peer_listener = None),
                     }
                     let next = set.as_ref().map_or(Workload::Missing, wants);
                     tracing::trace!(
@@ -255,7 +189,7 @@ impl WorkloadReader {
                         version = set.and_then(|set| set.resource_version()),
                         "StatefulSet watch event"
                     );
-                    hint.send_if_modified(|known| known.replace(next) != Some(next));
+                    send_change(&hint, Some(next));
                 }
                 Err(error) => {
                     tracing::debug!(%error, "the StatefulSet watch failed; restarting it");
@@ -271,34 +205,31 @@ impl WorkloadReader {
 
     fn note(&self, set: &SeatSet) {
         let name = cluster_of(set).map(|o| o.name.clone());
-        self.installer.send_replace(match name {
-            Some(_) => Installer::Operator,
-            None if is_of_chart(set) => Installer::Chart,
-            None => Installer::Manifest,
-        });
-        self.cluster
-            .send_if_modified(|known| std::mem::replace(known, name.clone()) != name);
-        self.replicas.send_replace(Some(workload::replicas(set)));
-        self.question.send_replace(workload::question(set).map(str::to_owned));
-        self.peer_listener.send_replace(workload::peer_listener(set));
-        self.auth.send_replace(workload::auth(set));
-        self.users
-            .send_replace(set.annotations().get(declared_users::ANNOTATION).cloned());
-        self.downgrade.send_replace(workload::downgrade(set));
-        self.retires.send_replace(workload::retires(set));
-        self.has_order.send_replace(replacement::order(set).is_some());
-        self.has_rollback
-            .send_replace(set.annotations().contains_key(rollback::HINT));
-        self.early_compaction.send_replace(EarlyCompaction::of(set));
-        self.defragmentation.send_replace(Defragmentation::of(set));
-        self.slow_disk_policy.send_replace(SlowDiskPolicy::of(set));
-        self.sick_member_policy.send_replace(SickMemberPolicy::of(set));
-        self.leader_change.send_replace(LeaderChange::of(set));
-        self.rolls.send_replace(set.rolls());
-        self.size_limit.send_replace(set.size_limit());
-        let subject = Some(subject(set));
-        self.subject
-            .send_if_modified(|known| std::mem::replace(known, subject.clone()) != subject);
+        self.settings.send_replace(Arc::new(Settings {
+            installer: match name {
+                Some(_) => Installer::Operator,
+                None if is_of_chart(set) => Installer::Chart,
+                None => Installer::Manifest,
+            },
+            leader_change: LeaderChange::of(set),
+            replicas: Some(workload::replicas(set)),
+            question: workload::question(set).map(str::to_owned),
+            peer_listener: workload::peer_listener(set),
+            auth: workload::auth(set),
+            users: set.annotations().get(declared_users::ANNOTATION).cloned(),
+            downgrade: workload::downgrade(set),
+            retires: workload::retires(set),
+            has_order: replacement::order(set).is_some(),
+            has_rollback: set.annotations().contains_key(rollback::HINT),
+            early_compaction: EarlyCompaction::of(set),
+            defragmentation: Defragmentation::of(set),
+            slow_disk_policy: SlowDiskPolicy::of(set),
+            sick_member_policy: SickMemberPolicy::of(set),
+            rolls: set.rolls(),
+            size_limit: set.size_limit(),
+        }));
+        send_change(&self.cluster, name);
+        send_change(&self.subject, Some(subject(set)));
     }
 
     /// Reads the cluster ID from the EtcdCluster's status. `None` if there is no EtcdCluster or no ID.
@@ -370,8 +301,6 @@ fn wants(set: &SeatSet) -> Workload {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use hyper::Response;
     use kube::client::Body;
     use muster_api::protocol::workload::{SHRINK, SHRINK_GENERATION};

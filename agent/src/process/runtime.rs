@@ -2,6 +2,8 @@
 
 use std::io;
 
+use tokio::sync::watch;
+
 /// The stack of a main thread. The sidecar's loop runs on another thread, and unoptimized futures can outgrow the usual 2 MiB.
 const STACK_BYTES: usize = 8 << 20;
 
@@ -16,4 +18,9 @@ pub(crate) fn run<T: Send + 'static>(work: impl Future<Output = T> + Send + 'sta
         .enable_all()
         .build()?;
     Ok(runtime.block_on(runtime.spawn(work))?)
+}
+
+/// Sets a value. Only a change wakes its receivers.
+pub(crate) fn send_change<T: PartialEq>(sender: &watch::Sender<T>, value: T) {
+    sender.send_if_modified(|known| std::mem::replace(known, value) != *known);
 }

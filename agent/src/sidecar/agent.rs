@@ -57,7 +57,7 @@ impl Agent {
 
     /// Reads the local state, and whatever else the last decision `needs`.
     pub(super) async fn observe(&mut self, needs: &BTreeSet<Need>) {
-        wording::set_installer(self.ctx.workload.installer());
+        wording::set_installer(self.ctx.workload.settings().installer);
         self.observer.observe(&mut self.member, needs).await;
     }
 
@@ -66,7 +66,8 @@ impl Agent {
         let now = self.ctx.now();
         let mut decision = decide(&self.member.observed, &self.member.memory, now);
         if let Some(cure) = decision.reason.and_then(wording::cure_for) {
-            decision.why = format!("{}; {}", decision.why, cure.words(self.ctx.workload.installer()));
+            let words = cure.words(self.ctx.workload.settings().installer);
+            decision.why = format!("{}; {words}", decision.why);
         }
         self.member.memory = decision.memory.clone();
         self.metrics.count(&decision);

@@ -49,7 +49,7 @@ impl<'a> Transfer<'a> {
     /// # Errors
     /// The transfer failed, or its outcome is unknown.
     pub(super) async fn run(self) -> Result<(), Failure> {
-        if self.ctx.workload.leader_change() == LeaderChange::Assisted {
+        if self.ctx.workload.settings().leader_change == LeaderChange::Assisted {
             match self.step_down().await {
                 Ok(state) => {
                     let unknown = |error| Failure::Unknown(format!("etcd elects a leader by itself: {error:#}"));

@@ -341,14 +341,9 @@ impl Found {
         let (votes, mut pods) = (Votes::of(self), BTreeMap::new());
         // The gate takes each pod and each replica for a voter.
         for (seat, pod) in self.pods.iter().filter(|(seat, _)| votes.may_vote(**seat)) {
-            let has_leader = pod.has_leader();
-            pods.insert(
-                *seat,
-                PodFacts {
-                    has_leader,
-                    ..pod.facts.clone()
-                },
-            );
+            let mut facts = pod.facts.clone();
+            facts.has_leader = pod.has_leader();
+            pods.insert(*seat, facts);
         }
         for seat in awaited {
             let pod = pods.entry(seat).or_default();

@@ -15,13 +15,12 @@ pub(super) struct Votes<'a> {
 
 impl<'a> Votes<'a> {
     pub(super) fn of(found: &'a Found) -> Self {
-        let serving = || found.pods.iter().filter(|(seat, _)| found.serves(**seat));
-        let reported = serving().filter_map(|(_, pod)| Some(pod.report.as_ref()?.voters));
+        let reported = found.serving().filter_map(|pod| Some(pod.report.as_ref()?.voters));
         let all = reported.max().unwrap_or(found.replicas());
         Self {
             found,
             all,
-            down: all.saturating_sub(count(serving())),
+            down: all.saturating_sub(count(found.serving())),
         }
     }
 
@@ -29,7 +28,7 @@ impl<'a> Votes<'a> {
     pub(super) fn may_vote(&self, seat: u32) -> bool {
         let pods = &self.found.pods;
         let report = |seat: &u32| pods.get(seat)?.report.as_ref();
-        let lists = || pods.keys().filter(|it| self.found.serves(**it)).filter_map(report);
+        let lists = || self.found.serving().filter_map(|pod| pod.report.as_ref());
         let is_listed = |id| lists().any(|it| it.settled_voters.contains(&id));
         let votes =
             |seat: &u32| self.found.serves(*seat) || report(seat).and_then(|it| it.member_id).is_some_and(is_listed);

@@ -3,9 +3,10 @@
 //! A message prints the same [`Step`]s that the searches for dead ends follow, so those test the advice that users get.
 
 /// What manages a cluster's objects.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Installer {
     /// The operator, from an EtcdCluster.
+    #[default]
     Operator,
     /// The etcd chart.
     Chart,

@@ -17,6 +17,7 @@ use crate::etcd::{Etcd, Failure};
 use crate::kubernetes::WorkloadReader;
 use crate::pod::certificates::Certificates;
 use crate::pod::root_password::read_password;
+use crate::process::runtime::send_change;
 use crate::sidecar::context::Context;
 use crate::sidecar::flags::client_auth::root_token;
 use crate::sidecar::member::MemberView;
@@ -151,7 +152,7 @@ impl Auth {
         let desired = if view.migrates() {
             AuthWish::Nothing
         } else {
-            self.workload.auth()
+            self.workload.settings().auth
         };
         let founder = view.volume.map(|volume| volume.identity());
         let founder =
@@ -214,7 +215,7 @@ impl AuthReconciler {
                 message,
                 users: None,
             });
-            state.send_if_modified(|known| std::mem::replace(known, next.clone()) != next);
+            send_change(state, next);
         }
     }
 
@@ -336,7 +337,7 @@ impl AuthReconciler {
     async fn confirm(&self, desired: AuthWish) -> Result<(), AuthError> {
         let read = timeout(CONFIRMATION, self.workload.read()).await;
         match read {
-            Ok(Ok(Workload::Wants(_))) if self.workload.auth() == desired => Ok(()),
+            Ok(Ok(Workload::Wants(_))) if self.workload.settings().auth == desired => Ok(()),
             _ => Err(AuthError::Unconfirmed),
         }
     }

@@ -79,7 +79,7 @@ impl Downgrade {
         };
         let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
         let facts = DowngradeFacts {
-            asked: self.workload.downgrade(),
+            asked: self.workload.settings().downgrade,
             enabled: view.release.downgrade_target.is_some()
                 || last_reports(view.observed).any(|report| report.downgrades),
             storage: view.release.storage,
@@ -113,9 +113,9 @@ async fn send_steps(
     mut input: watch::Receiver<Option<DowngradeStep>>,
 ) {
     while let Ok(Some(step)) = input.wait_for(Option::is_some).await.map(|step| *step) {
-        let asked = workload.downgrade();
+        let asked = workload.settings().downgrade;
         // The watch may be stale, and a pod of the earlier version may be about to start.
-        let confirmed = workload.read().await.is_ok() && workload.downgrade() == asked;
+        let confirmed = workload.read().await.is_ok() && workload.settings().downgrade == asked;
         if confirmed {
             let to = match step {
                 DowngradeStep::Enable(to) => Some(to),

@@ -43,7 +43,8 @@ impl Failover {
 
     pub(super) fn update(&self, view: &MemberView<'_>) {
         // In a rollback, all members are about to stop.
-        let is_wanted = self.ctx.workload.leader_change() == LeaderChange::Assisted && !view.observed.rollback_hinted;
+        let is_wanted =
+            self.ctx.workload.settings().leader_change == LeaderChange::Assisted && !view.observed.rollback_hinted;
         let status = view.observed.local.seen.as_ref().map(|(_, status)| status);
         let leading = status.filter(|it| is_wanted && it.leader == Some(it.identity.member));
         self.task.set(leading.map(|it| it.identity));

@@ -2,6 +2,8 @@
 
 use tokio::sync::watch;
 
+use crate::process::runtime::send_change;
+
 /// The loop's handle on a task whose input is a `T`.
 #[derive(Debug)]
 pub(super) struct Task<T>(watch::Sender<T>);
@@ -19,7 +21,6 @@ impl<T: Default + PartialEq> Task<T> {
 
     /// Sets the input. Only a change wakes the task.
     pub(super) fn set(&self, input: T) {
-        self.0
-            .send_if_modified(|known| std::mem::replace(known, input) != *known);
+        send_change(&self.0, input);
     }
 }

@@ -13,7 +13,7 @@ impl Observer {
     /// Reads a fenced list if the operator requests one and this agent `publishes` the members. A failed read is
     /// retried in the next iteration.
     pub(crate) async fn confirm_members(&self, member: &mut LocalMember, publishes: bool) {
-        let Some(question) = self.ctx.workload.question().filter(|_| publishes) else {
+        let Some(question) = self.ctx.workload.settings().question.clone().filter(|_| publishes) else {
             return;
         };
         if member.confirmed.as_ref() == Some(&question) {

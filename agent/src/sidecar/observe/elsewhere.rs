@@ -77,7 +77,7 @@ impl Observer {
             return;
         }
         let (ctx, urls) = (&self.ctx, self.ctx.etcd.elsewhere());
-        let manages_root = ctx.workload.auth() == AuthWish::On;
+        let manages_root = ctx.workload.settings().auth == AuthWish::On;
         let credentials = Credentials {
             user: ctx.names.member_common_name(&ctx.config.namespace),
             secret: ctx.names.root_password(),

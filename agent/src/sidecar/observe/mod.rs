@@ -118,7 +118,7 @@ impl Observer {
         let changed = self.hint.has_changed().unwrap_or(false);
         let hint = *self.hint.borrow_and_update();
         note_hint(&mut member.observed, hint, changed);
-        member.observed.replicas = self.ctx.workload.replicas();
+        member.observed.replicas = self.ctx.workload.settings().replicas;
         self.observe_deletion(member).await;
         let at = self.ctx.now();
         let list = needs.iter().find_map(|need| match need {
@@ -131,9 +131,9 @@ impl Observer {
             // Adopt as soon as the birth record is known, or the core would refuse the volume in the meantime.
             self.observe_volume(member);
         }
-        member.observed.retires = self.ctx.workload.retires();
-        member.observed.order_hinted = self.ctx.workload.has_order();
-        member.observed.rollback_hinted = self.ctx.workload.has_rollback();
+        member.observed.retires = self.ctx.workload.settings().retires;
+        member.observed.order_hinted = self.ctx.workload.settings().has_order;
+        member.observed.rollback_hinted = self.ctx.workload.settings().has_rollback;
         self.observe_etcd(member, at, peers, list).await;
         self.observe_links(member).await;
         self.check_new_learner(member).await;
@@ -150,7 +150,7 @@ impl Observer {
     /// Records the peer URL of the listener that the operator has selected for this member.
     fn note_own_url(&self, member: &mut LocalMember) {
         let listeners = self.ctx.config.certificates.transport().listeners();
-        let named = self.ctx.workload.peer_listener();
+        let named = self.ctx.workload.settings().peer_listener;
         let named = named.filter(|listener| listeners.contains(listener));
         member.observed.listed_at = named.map(|listener| self.ctx.peer_url(listener));
     }

@@ -35,6 +35,7 @@ use super::sickness::Outcome;
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::EventLog;
 use crate::kubernetes::{EventWriter, LeaderView, Publisher};
+use crate::process::runtime::send_change;
 
 /// The facts that all reports share.
 struct Facts<'a> {
@@ -134,14 +135,12 @@ impl Reporter {
         metrics.show_alarm("NOSPACE", member.usage.full);
         metrics.show_alarm("CORRUPT", member.usage.corrupt);
         metrics.show_difference(maintenance.data_differs_at().is_some());
-        let seat = Some(self.seat_status(member, &facts));
-        self.publisher.seat.send_if_modified(|entry| replace(entry, seat));
+        send_change(&self.publisher.seat, Some(self.seat_status(member, &facts)));
         let view = self.leader_view(member, &facts);
         metrics.note_members(member.observed.hint, list, view.is_some(), now);
-        self.publisher.leader.send_if_modified(|entry| replace(entry, view));
+        send_change(&self.publisher.leader, view);
         if decision.phase.is_some() || decision.answer.is_some() {
-            let answer = decision.answer.clone();
-            self.publisher.answer.send_if_modified(|entry| replace(entry, answer));
+            send_change(&self.publisher.answer, decision.answer.clone());
         }
         self.report.send_replace(Some(self.status_report(member, &facts)));
         if let Some(phase) = decision.phase {
@@ -428,13 +427,6 @@ fn is_cut_off(observed: &Observed, now: Time) -> bool {
     matches!(observed.workload.check(now), Freshness::Failed(_))
         || matches!(observed.birth.check(now), Freshness::Failed(_))
         || matches!(observed.published.check(now), Freshness::Failed(_))
-}
-
-/// Stores `next`, and returns whether the value changed.
-fn replace<T: PartialEq>(entry: &mut T, next: T) -> bool {
-    let changed = *entry != next;
-    *entry = next;
-    changed
 }
 
 fn seat_phase(phase: Phase) -> SeatPhase {

@@ -13,8 +13,9 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::probes::serves;
-use super::{Role, backoff, set, witnesses};
+use super::{Role, backoff, witnesses};
 use crate::net::secure_get::ConnectionPool;
+use crate::process::runtime::send_change;
 use crate::sidecar::context::Context;
 
 /// The interval between reads from the followers, and their timeout.
@@ -47,7 +48,7 @@ async fn read_followers(ctx: &Context, seats: &[Seat], failing: watch::Sender<Ve
     };
     loop {
         let results = join_all(seats.iter().copied().map(fails)).await;
-        set(&failing, results.into_iter().flatten().collect());
+        send_change(&failing, results.into_iter().flatten().collect());
         sleep(READ_INTERVAL).await;
     }
 }

@@ -28,6 +28,7 @@ use super::context::Context;
 use super::member::MemberView;
 use crate::kubernetes::EventWriter;
 use crate::kubernetes::events::log::sick_member_restarted;
+use crate::process::runtime::send_change;
 use crate::socket::server::LauncherPhase;
 
 /// The interval between verdicts while the member serves, and while it does not.
@@ -83,7 +84,7 @@ impl Sickness {
 
     /// Passes on what the loop has observed.
     pub(crate) fn update(&self, view: &MemberView<'_>) {
-        let is_enabled = self.ctx.workload.sick_member_policy() == SickMemberPolicy::Restart;
+        let is_enabled = self.ctx.workload.settings().sick_member_policy == SickMemberPolicy::Restart;
         let was_starting = !self.signs.borrow().has_started;
         self.signs
             .send_modify(|signs| signs.note(view.observed, is_enabled, view.now));
@@ -103,7 +104,7 @@ impl Sickness {
             leads: (view.observed.local.fresh(view.now)).is_some_and(|it| it.leader == Some(it.identity.member)),
             owns_volume: view.volume.is_some(),
         };
-        set(&self.role, role);
+        send_change(&self.role, role);
     }
 
     /// What to report, as it changes.
@@ -141,18 +142,13 @@ impl Sickness {
                 }
                 _ => {}
             }
-            set(&self.inquiry, verdict.inquiry);
+            send_change(&self.inquiry, verdict.inquiry);
             let (finding, restarted_at) = (verdict.finding, history.restarted_at());
-            set(&self.outcome, Outcome { finding, restarted_at });
+            send_change(&self.outcome, Outcome { finding, restarted_at });
             let is_busy = signs.has_started && signs.unserved_since.is_some();
             tokio::time::sleep(if is_busy { BUSY_INTERVAL } else { IDLE_INTERVAL }).await;
         }
     }
-}
-
-/// Sets a value. Only a change wakes its receivers.
-fn set<T: PartialEq>(sender: &watch::Sender<T>, value: T) {
-    sender.send_if_modified(|known| std::mem::replace(known, value) != *known);
 }
 
 /// The polling interval after a wait of this length: short while clients may be stuck, and longer in a lasting outage.

@@ -112,7 +112,7 @@ impl SlowDisk {
         let status = view.observed.local.seen.as_ref().map(|(_, status)| status);
         let leads = status.is_some_and(|status| status.leader == Some(status.identity.member));
         self.leads_since = leads.then(|| self.leads_since.unwrap_or_else(Instant::now));
-        let policy = self.workload.slow_disk_policy();
+        let policy = self.workload.settings().slow_disk_policy;
         self.task.set(SlowDiskInput {
             applied: status.map_or(0, |status| status.applied),
             leads_since: self.leads_since,

@@ -17,6 +17,7 @@ use self::pass::{Pass, PassError};
 use super::task::Task;
 use crate::etcd::auth_store::{AuthRevision, AuthStore};
 use crate::kubernetes::{Kubernetes, WorkloadReader};
+use crate::process::runtime::send_change;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
@@ -52,8 +53,8 @@ impl Users {
     /// Passes the announced digest to the task.
     pub(super) fn update(&self, view: &MemberView<'_>) {
         // An aborted migration must leave the old cluster's users as they were.
-        let active = view.leads && !view.migrates() && self.workload.auth() != AuthWish::Off;
-        self.task.set(self.workload.users().filter(|_| active));
+        let active = view.leads && !view.migrates() && self.workload.settings().auth != AuthWish::Off;
+        self.task.set(self.workload.settings().users.clone().filter(|_| active));
     }
 }
 
@@ -118,7 +119,7 @@ impl UsersReconciler {
                 self.failures = 0;
                 String::new()
             }
-            Ok(false) if self.workload.auth() == AuthWish::On => return RETRY,
+            Ok(false) if self.workload.settings().auth == AuthWish::On => return RETRY,
             Ok(false) => return CHECK_INTERVAL,
             Err(error) => {
                 tracing::info!("etcd users: {error}");
@@ -133,8 +134,7 @@ impl UsersReconciler {
             message,
             ..self.applied.clone()
         });
-        self.report
-            .send_if_modified(|known| std::mem::replace(known, next.clone()) != next);
+        send_change(&self.report, next);
         CHECK_INTERVAL
     }
 

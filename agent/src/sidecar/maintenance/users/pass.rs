@@ -165,7 +165,8 @@ impl<'a> Pass<'a> {
         }
         let asked = Instant::now();
         let read = timeout(CONFIRMATION, self.workload.read()).await;
-        if !matches!(read, Ok(Ok(Workload::Wants(_)))) || self.workload.users().as_deref() != Some(self.digest) {
+        if !matches!(read, Ok(Ok(Workload::Wants(_)))) || self.workload.settings().users.as_deref() != Some(self.digest)
+        {
             return Err(PassError::Unconfirmed);
         }
         *confirmed = Some(asked);

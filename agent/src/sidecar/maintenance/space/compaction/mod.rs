@@ -86,7 +86,7 @@ impl Compaction {
     /// The agent does not compact during a migration, because the old cluster may keep its history on purpose, or while
     /// `CORRUPT` is raised, because etcd refuses.
     pub(super) fn update(&self, view: &MemberView<'_>, no_room: bool) {
-        let is_on = (self.ctx.workload.early_compaction()).is_on(self.has_default_compaction);
+        let is_on = (self.ctx.workload.settings().early_compaction).is_on(self.has_default_compaction);
         let migrates = view.migrates() || !self.ctx.etcd.elsewhere().is_empty();
         self.task.set(view.observed.local.fresh(view.now).map(|status| Sample {
             identity: status.identity,

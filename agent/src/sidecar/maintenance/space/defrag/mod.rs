@@ -80,8 +80,8 @@ impl Defrag {
 
     /// Activates the task in the leader's agent, and passes on what the cluster is busy with.
     pub(super) fn update(&self, view: &MemberView<'_>, comes_first: Option<&'static str>, compacts: bool) {
-        let workload = &self.ctx.workload;
-        let settings = workload.defragmentation();
+        let workload = self.ctx.workload.settings();
+        let settings = workload.defragmentation.clone();
         let list = view.observed.local_list.as_ref();
         let list = list.filter(|_| view.leads && settings.mode == DefragmentationMode::Automatic);
         self.task.set(list.map(|list| {
@@ -93,8 +93,8 @@ impl Defrag {
             let activity = Activity {
                 comes_first,
                 resizes: !complete,
-                rolls: workload.rolls(),
-                downgrades: view.release.downgrade_target.is_some() || workload.downgrade().is_some(),
+                rolls: workload.rolls,
+                downgrades: view.release.downgrade_target.is_some() || workload.downgrade.is_some(),
                 compacts,
             };
             (activity, settings.window)
@@ -103,7 +103,7 @@ impl Defrag {
 
     /// The current step; `None` if the agents do not defragment at all.
     pub(super) fn step(&self) -> Option<DefragStep> {
-        let is_automatic = self.ctx.workload.defragmentation().mode == DefragmentationMode::Automatic;
+        let is_automatic = self.ctx.workload.settings().defragmentation.mode == DefragmentationMode::Automatic;
         is_automatic.then(|| self.step.borrow().clone())
     }
 }

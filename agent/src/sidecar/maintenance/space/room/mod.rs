@@ -78,7 +78,7 @@ impl Room {
             self.extended = view.now;
         }
         let taken = view.usage.size + (on_disk + 1) * WAL_FILE;
-        let (free, field) = free_space(archive::free(&data)?, self.ctx.workload.size_limit(), taken);
+        let (free, field) = free_space(archive::free(&data)?, self.ctx.workload.settings().size_limit, taken);
         let measured = Measured {
             segments: &self.segments,
             on_disk,
