@@ -94,7 +94,7 @@ async fn state(kubernetes: &ApiAccess, seat: &SeatLine, seats: &[SeatLine]) -> W
     }
     match forward::report(kubernetes, &seat.name, ANSWER).await {
         Ok(report) => {
-            let (reason, sentence) = seat.in_context(&report.reason, &report.why, seats);
+            let (reason, sentence) = seat.in_context(&report.reason, &report.why, seats.iter().any(|it| it.serves));
             Waiting {
                 subject: seat.name.clone(),
                 state: report.phase.name().to_owned(),

@@ -63,12 +63,12 @@ impl SeatLine {
         self.disk_fault == Some(Reason::DiskStalled)
     }
 
-    /// The agent's reason and message, with what it does not know: where its disk is, and whether other `seats` serve.
-    pub(crate) fn in_context(&self, reason: &str, why: &str, seats: &[Self]) -> (String, String) {
+    /// The agent's reason and message, with what it does not know: where its disk is, and whether any seat serves.
+    pub(crate) fn in_context(&self, reason: &str, why: &str, any_serves: bool) -> (String, String) {
         if DISK_FAULTS.iter().any(|fault| fault.name() == reason) {
             let volume = seat_messages::volume(self.pvc.as_deref(), self.node.as_deref());
             (reason.into(), format!("{volume}: {why}"))
-        } else if reason == Reason::NoQuorum.name() && seats.iter().any(|seat| seat.serves) {
+        } else if reason == Reason::NoQuorum.name() && any_serves {
             (Reason::CannotServe.name().into(), CUT_OFF.into())
         } else {
             (reason.into(), why.into())
@@ -134,16 +134,12 @@ pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, a
             ..line(name, pods.get(&number), told, member, asked, newest, leader)
         }
     });
-    let lines: Vec<_> = lines.collect();
-    let amended = lines.iter().map(|line| {
-        let (reason, why) = line.in_context(&line.reason, &line.why, &lines);
-        SeatLine {
-            reason,
-            why,
-            ..line.clone()
-        }
-    });
-    amended.collect()
+    let mut lines: Vec<SeatLine> = lines.collect();
+    let any_serves = lines.iter().any(|line| line.serves);
+    for line in &mut lines {
+        (line.reason, line.why) = line.in_context(&line.reason, &line.why, any_serves);
+    }
+    lines
 }
 
 fn disk_fault(pod: &Pod, told: &SeatStatus) -> Option<Reason> {

@@ -191,15 +191,12 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
 
 /// Members agree on the leader, except briefly during an election, or if a disk fails.
 fn leaders(examined: &Examined<'_>) -> Vec<Diagnosis> {
-    let leaders: BTreeSet<_> = answering(examined).map(|(_, figures)| figures.leader).collect();
-    let none = leaders.iter().any(|leader| leader.0 == 0);
+    let none = answering(examined).any(|(_, figures)| figures.leader.0 == 0);
     let advice = "Check again in a few seconds: an election takes about 1 s. If this persists, check the \
                   network between members.";
-    match (none, leaders.len()) {
-        _ if examined.detail.seats.iter().any(|seat| seat.disk_fault.is_some()) => vec![],
-        (true, _) => vec![Diagnosis::problem("A member has no leader.", advice)],
-        (false, 2..) => vec![Diagnosis::problem("Members report different leaders.", advice)],
-        _ => vec![],
+    match none && examined.detail.seats.iter().all(|seat| seat.disk_fault.is_none()) {
+        true => vec![Diagnosis::problem("A member has no leader.", advice)],
+        false => vec![],
     }
 }
 
@@ -365,12 +362,9 @@ pub(super) mod tests {
     #[test]
     fn each_problem_of_a_member_is_found() {
         type Change = fn(&mut ClusterDetail);
-        let cases: [(Severity, &str, Change); 9] = [
+        let cases: [(Severity, &str, Change); 8] = [
             (Severity::Problem, "has no leader", |detail| {
                 detail.seats[0].etcd.as_mut().unwrap().leader = HexId(0);
-            }),
-            (Severity::Problem, "different leaders", |detail| {
-                detail.seats[0].etcd.as_mut().unwrap().leader = HexId(0xa2);
             }),
             (Severity::Warning, "is 1.8 GiB, 87% of its quota", |detail| {
                 detail.seats[2].etcd.as_mut().unwrap().database_bytes = (2 << 30) / 8 * 7;
