@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use k8s_openapi::api::core::v1::Pod;
-use muster_api::gate::{Act, Copies, Facts, Holders, Permit, PodFacts};
+use muster_api::gate::{Act, Copies, Facts, Holders, Permit};
 use muster_api::protocol::birth::key;
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::reasons::cure::{Cure, Installer};
