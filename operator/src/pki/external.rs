@@ -382,6 +382,7 @@ mod tests {
         #![proptest_config(ProptestConfig { failure_persistence: None, cases: 4_000, ..ProptestConfig::default() })]
 
         #[test]
+        #[ignore = "make long-tests: a slow search"]
         fn members_can_always_talk_whatever_others_bring(events in prop::collection::vec(event(), 1..60)) {
             let mut world = World::new(3);
             for event in events {
@@ -393,6 +394,7 @@ mod tests {
 
         /// Once all offers come from one CA, they are eventually in use and no other CA is trusted.
         #[test]
+        #[ignore = "make long-tests: a slow search"]
         fn what_was_brought_last_is_used_in_the_end(events in prop::collection::vec(event(), 0..30)) {
             let mut world = World::new(3);
             for event in events {

@@ -248,6 +248,7 @@ fn a_cluster_that_cannot_work_rests_once_its_status_says_so() {
 
 /// No annotation may cause a panic either, which would stop the operator for all clusters.
 #[test]
+#[ignore = "make long-tests: a slow search"]
 fn no_annotation_of_the_operators_passes_for_another() {
     let good = settled(|_| ());
     muster_test_corpus::feed("annotations", |text| {

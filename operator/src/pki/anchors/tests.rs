@@ -306,6 +306,7 @@ fn an_upgrade_during_a_rotation_replaces_no_further_pod() {
 }
 
 #[test]
+#[ignore = "make long-tests: a slow simulation"]
 fn another_issuer_takes_over_without_an_outage_and_never_opens_the_root() {
     let (ours, theirs, root) = company();
     let same_key = root.below_with(ca_params("ours", 2000), &KeyPair::from_pem(&ours.key).unwrap());

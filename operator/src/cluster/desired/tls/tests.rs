@@ -379,6 +379,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, cases: 1_000, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "make long-tests: a slow search"]
     fn members_reach_each_other_at_every_moment_of_a_switch(
         kind in 0..3_usize,
         steps in proptest::collection::vec(any::<u8>(), 0..60),

@@ -122,6 +122,7 @@ fn all_end_ready(step: usize) {
 }
 
 #[test]
+#[ignore = "make long-tests: a slow search"]
 fn a_sample_of_the_alarms_ends_with_advice_that_works() {
     all_end_ready(11);
 }

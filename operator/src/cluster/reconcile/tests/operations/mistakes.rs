@@ -138,6 +138,7 @@ fn every_mistake_can_be_taken_back() {
 }
 
 #[test]
+#[ignore = "make long-tests: a slow search"]
 fn every_kind_of_mistake_can_be_taken_back_after_more_has_happened() {
     search(&KINDS, &TANGLED, &[Fix::Revert]);
     search(&KINDS, &[(2, Moment::MemberDown)], &[Fix::Revert]);
