@@ -46,6 +46,8 @@ pub(crate) struct RolloutInput<'a> {
     pub(crate) pods: &'a [PodView],
     /// The seats whose pods cannot run, or whose etcd exits before it serves.
     pub(crate) failing: BTreeSet<u32>,
+    /// The seats whose disks hang. Their pods may be ready, but they cannot acknowledge a write.
+    pub(crate) hung: BTreeSet<u32>,
     /// The seats that have lost their nodes, so that their pods say nothing about a template.
     pub(crate) lost: BTreeSet<u32>,
     /// The seats whose agents report no member, so that there is no recovery to wait for.
@@ -172,7 +174,9 @@ impl<'a> RolloutInput<'a> {
         });
         let ready = |seat: u32| observed.pods.iter().any(|pod| pod.seat == seat && pod.ready);
         let lost = set.and_then(|set| set.annotations().get(DOWN_SINCE));
+        let hung = observed.pods.iter().filter(|pod| pod.disk_hangs(published));
         Self {
+            hung: hung.map(|pod| pod.seat).collect(),
             lost: lost.iter().flat_map(|text| suspects::parse(text).into_keys()).collect(),
             failing: observed.obstacles.keys().copied().chain(without_start).collect(),
             memberless: memberless.map(|(seat, _)| seat).collect(),
@@ -299,16 +303,23 @@ impl<'a> RolloutInput<'a> {
         outdated
     }
 
+    /// The ready pods whose disks work.
+    fn working(&self) -> impl Iterator<Item = &PodView> {
+        self.pods
+            .iter()
+            .filter(|pod| pod.ready && !self.hung.contains(&pod.seat))
+    }
+
     /// Whether the voters in ready pods are a quorum by themselves.
     fn has_ready_quorum(&self) -> bool {
         let voters = || self.members.iter().filter(|member| member.role != Role::Learner);
-        let votes = |pod: &&PodView| pod.ready && !pod.terminating && voters().any(|voter| voter.name == pod.name);
-        2 * (self.pods.iter().filter(votes).count() + self.old_members_live) > voters().count()
+        let votes = |pod: &&PodView| !pod.terminating && voters().any(|voter| voter.name == pod.name);
+        2 * (self.working().filter(votes).count() + self.old_members_live) > voters().count()
     }
 
     /// Whether all wanted seats are ready voters, and no member is joining or leaving.
     fn all_healthy(&self) -> bool {
-        let ready: BTreeSet<u32> = self.pods.iter().filter(|pod| pod.ready).map(|pod| pod.seat).collect();
+        let ready: BTreeSet<u32> = self.working().map(|pod| pod.seat).collect();
         let voters = self
             .members
             .iter()

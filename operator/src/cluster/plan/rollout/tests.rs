@@ -76,6 +76,7 @@ fn rollout<'a>(pods: &'a [PodView], members: &'a [MemberStatus]) -> RolloutInput
         revision: Some("new"),
         pods,
         failing: BTreeSet::new(),
+        hung: BTreeSet::new(),
         lost: BTreeSet::new(),
         memberless: BTreeSet::new(),
         await_image: BTreeSet::new(),

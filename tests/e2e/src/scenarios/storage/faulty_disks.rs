@@ -9,7 +9,7 @@ use crate::helm::Helm;
 use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::plugin::Plugin;
-use crate::scenarios::shared::steps::{awaits_recovery, has_event, reason, run_offered, unchanged};
+use crate::scenarios::shared::steps::{awaits_recovery, has_event, keeps_its_pods, reason, run_offered, unchanged};
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -22,9 +22,10 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "hung-disk-idle",
-        "without writes, a member with a hung disk keeps leading, and is replaced",
+        "without writes, a member with a hung disk keeps leading, holds up a rollout, and is replaced",
         idle_leader
-    ),
+    )
+    .within(600),
     scenario!(
         Hard,
         "hung-disk-follower",
@@ -85,7 +86,13 @@ async fn idle_leader(cx: &Ctx) -> Result<()> {
     let (demo, before) = create(cx).await?;
     hang(&demo, 1).await?;
     is_diagnosed(&demo, 1, HANGS).await?;
+    // Its pod is ready, but the quorum needs both of the others.
+    let option = r#"patch etcdcluster demo --type=merge --patch={"spec":{"etcdOptions":["--max-txn-ops=200"]}}"#;
+    cx.kubectl.run_line(option).await?;
+    keeps_its_pods(&demo).await?;
     replace(&demo, 1).await?;
+    let rolled_out = "wait statefulset demo --for=jsonpath={.status.updatedReplicas}=3 --timeout=220s";
+    cx.kubectl.run_line(rolled_out).await?;
     is_replaced(&demo, 1, &before).await
 }
 
