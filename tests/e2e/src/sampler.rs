@@ -36,6 +36,7 @@ pub(crate) struct Watch {
     samples: Cell<u64>,
     stale_status: Cell<bool>,
     paused: Cell<bool>,
+    rest: Cell<Duration>,
     clusters: RefCell<BTreeMap<String, BTreeMap<u64, String>>>,
     recovered: RefCell<BTreeSet<String>>,
     over: RefCell<BTreeMap<String, Excess>>,
@@ -106,6 +107,11 @@ impl Watch {
     /// Stops, or starts again, to take samples: they cost the CPU that a benchmark measures.
     pub(crate) fn pause(&self, paused: bool) {
         self.paused.set(paused);
+    }
+
+    /// Sets the least time between two samples.
+    pub(crate) fn slow_down(&self, rest: Duration) {
+        self.rest.set(rest);
     }
 
     /// Notes that an administrator has discarded the cluster, so another one may take its name.
@@ -222,7 +228,7 @@ pub(crate) async fn run(client: kube::Client, namespace: String, watch: Rc<Watch
             watch.samples.set(watch.samples.get() + 1);
         }
         let rest = pause(interval, listing).saturating_sub(start.elapsed());
-        tokio::time::sleep(rest.max(Duration::from_millis(20))).await;
+        tokio::time::sleep(rest.max(watch.rest.get()).max(Duration::from_millis(20))).await;
     }
 }
 
@@ -356,12 +362,12 @@ async fn check_etcd(
             .clusters
             .borrow()
             .get(cluster)
-            .is_none_or(|ids| ids.contains_key(&id))
+            .is_some_and(|ids| ids.contains_key(&id))
     };
     let mut views = vec![];
     for (cluster, pod, view, has_leader) in answers {
         let Some(view) = view else { continue };
-        // An address may have gone to a pod of another cluster meanwhile.
+        // While the slowest member answered, this cluster may have been given up, or the address may have gone to another one.
         if !known(cluster, view.cluster_id) && !still_there(client, namespace, pod).await {
             continue;
         }

@@ -200,6 +200,7 @@ impl<'a> Owner<'a> {
             "delete {pvcs} configmap/{name}-birth secret/{root} secret/{store}"
         ))
         .await?;
+        self.cluster.cx.watch.given_up(name);
         Ok(())
     }
 
@@ -277,7 +278,13 @@ impl<'a> Owner<'a> {
             Ok(())
         });
         wait.await?;
-        self.cluster.converged(self.size, secs(150)).await?;
+        let id = self.cluster.converged(self.size, secs(150)).await?.cluster_id;
+        let sampled = until("the sampler to see this cluster alone", secs(60), async || {
+            let seen = self.cluster.cx.watch.cluster_ids(self.cluster.name());
+            ensure!(seen == [id], "it has seen {seen:x?}, and the cluster is {id:x}");
+            Ok(())
+        });
+        sampled.await?;
         let mut client = until("the login", secs(150), async || self.cluster.client().await).await?;
         let read = client.get("drill/", Some(GetOptions::new().with_prefix())).await?;
         let found: BTreeSet<_> = read

@@ -27,6 +27,7 @@ use self::player::Player;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::plugin::Plugin;
+use crate::wait::secs;
 
 /// The scenarios of this directory.
 pub(crate) const SCENARIOS: &[Scenario] = &[
@@ -64,11 +65,8 @@ async fn drill(cx: &Ctx) -> Result<()> {
 
 async fn chart_drill(cx: &Ctx) -> Result<()> {
     let endpoint = cx.world.bed.call(&["s3", "up"]).await?;
-    while cx.watch.samples() == 0 {
-        tokio::time::sleep(clients::POLL).await;
-    }
-    // The sampler would log in many times a second with a password that is about to change, and each attempt costs etcd a bcrypt hash.
-    cx.watch.pause(true);
+    // While a password changes, each sample logs in again, which costs etcd a bcrypt hash.
+    cx.watch.slow_down(secs(2));
     each_seed(cx, async |seed, steps| chart::play(cx, &endpoint, seed, steps).await).await
 }
 
