@@ -1,7 +1,6 @@
 //! With its default request, the operator keeps its Lease on a node whose CPUs another pod saturates.
 
 use std::path::Path;
-use std::time::Instant;
 
 use anyhow::{Result, ensure};
 use k8s_openapi::jiff::Timestamp;
@@ -11,17 +10,20 @@ use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, scenario};
-use crate::wait::secs;
+use crate::wait::{holds, secs};
 use crate::world::{OPERATOR, SYSTEM};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Hard,
     "busy-node",
-    "a pod saturates the CPUs of the operator's node: the operator keeps its Lease, and scales a cluster for two minutes",
+    "a pod saturates the CPUs of the operator's node: the operator keeps its Lease, creates 30 hibernated clusters, and scales another",
     busy_node
 )
 .alone()
 .within(600)];
+
+/// An operator with a single cluster needs so little CPU that any share is enough.
+const HIBERNATED: u32 = 30;
 
 /// A pod that requests 70% of the node's CPUs, and uses them all. No test image has a shell, so it runs the node's.
 fn hog(node: &str, cpus: u32) -> Value {
@@ -59,17 +61,20 @@ async fn busy_node(cx: &Ctx) -> Result<()> {
     cx.kubectl.apply(&hog(node.trim(), cpus.trim().parse()?)).await?;
     let runs = "wait pod/hog --for=condition=Ready";
     cx.kubectl.run_line(runs).await?;
-    let start = Instant::now();
-    while start.elapsed() < secs(120) {
-        cluster.scale(3, By::Patch).await?;
-        cluster.scale(1, By::Patch).await?;
-    }
-    cx.kubectl.run_line(runs).await?;
-    let log = system
-        .run_line(&format!("logs deployment/{OPERATOR} --since-time={begin:.0}"))
-        .await?;
-    let troubles = Vec::from_iter(log.lines().filter(|line| line.contains("the leader Lease")));
-    ensure!(troubles.is_empty(), "{troubles:#?}");
-    ensure!(cx.operators().await? == before, "the operator was restarted");
-    Ok(())
+    let others = (0..HIBERNATED).map(|n| cx.cluster(&format!("other-{n}")).manifest(0));
+    let others = json!({ "apiVersion": "v1", "kind": "List", "items": Vec::from_iter(others) });
+    cx.kubectl.apply(&others).await?;
+    let keeps_lease = holds("the operator's Lease", secs(120), async || {
+        tokio::time::sleep(secs(5)).await;
+        let log = system
+            .run_line(&format!("logs deployment/{OPERATOR} --since-time={begin:.0}"))
+            .await?;
+        ensure!(!log.contains("lost the leader Lease"), "it was lost");
+        ensure!(cx.operators().await? == before, "the operator was restarted");
+        Ok(())
+    });
+    tokio::try_join!(keeps_lease, cluster.scale(3, By::Patch))?;
+    let sets = cx.kubectl.run_line("get statefulsets -o name").await?;
+    ensure!(sets.lines().count() == HIBERNATED as usize + 1, "{sets}");
+    cx.kubectl.run_line(runs).await.map(drop)
 }
