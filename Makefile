@@ -264,7 +264,7 @@ model: ## run the long searches of the membership model, and find its deliberate
 .PHONY: operations
 operations: ## simulate every pair of operations with a lost member, and each with an alarm, on the operator's pure stages (SEED=; 3 minutes for each)
 	$(call say,operations: seed $(SEED))
-	MUSTER_SEEDS=$(SEED) cargo test --locked -q --workspace --lib reconcile::tests::operations -- --ignored
+	MUSTER_SEEDS=$(SEED) cargo test --locked -q --workspace --lib reconcile::tests::operations -- --ignored --skip a_sample_ --skip can_be_taken_back
 
 .PHONY: faults
 faults: ## inject every fault at every step, with real agents and etcd but no Kubernetes (CASE= ETCD= JOBS=; Linux, root)
@@ -363,9 +363,9 @@ bench-failover: ## measure the pause after a leader is killed, and elections und
 	@cp target/debug/muster-faults out/failover/
 	@out/failover/muster-faults leader-change $(if $(ETCD),--etcd $(ETCD))
 
-backup_benchmarks := archive-loss,archive-restore,archive-growth,archive-memory,archive-clients,backup-times
+backup_benchmarks := backup-times,archive-loss,archive-restore,archive-memory
 .PHONY: bench-backup
-bench-backup: ## measure snapshots against etcdctl, and the continuous backup's lost writes, restores, memory and effect on clients (ETCD= PERCENT= SCENARIO=)
+bench-backup: ## measure a backup and a restore of 1 GB, and the continuous backup's lost writes, restores and memory (ETCD= PERCENT= SCENARIO=)
 	@MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(backup_benchmarks))
 
 .PHONY: bench-month

@@ -1,4 +1,4 @@
-//! `make bench-usage`: the time of `usage` as a ratio to that of `snapshot`, and its memory. Only errors fail it.
+//! `make bench-usage`: the time of `usage` as a ratio to that of `snapshot`, and its memory. A wrong count fails it.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

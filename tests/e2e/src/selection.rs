@@ -160,6 +160,11 @@ impl Selection {
     fn named(&self, title: &str) -> Result<Item> {
         let split = title.split_once('@');
         let (name, suffix) = split.map_or((title, None), |(name, suffix)| (name, Some(suffix)));
+        let is_removed = ["archive-growth", "archive-clients"].contains(&name);
+        ensure!(
+            !is_removed,
+            "the benchmark {name} was removed; run archive-restore or backup-times"
+        );
         let (_, scenario) = scenarios::all()
             .find(|(_, scenario)| scenario.name == name)
             .with_context(|| format!("there is no scenario {name}; `make e2e-list` prints them"))?;

@@ -25,7 +25,7 @@ type archivePlan struct {
 	Path []string
 	// Folder must not exist. It gets up to 12 GB, and is removed at the end.
 	Folder string
-	// Percent scales the amounts of data and the number of rounds.
+	// Percent scales the amounts of data.
 	Percent int
 
 	recipient string
@@ -34,15 +34,13 @@ type archivePlan struct {
 
 var archiveMeasures = map[string]func(*archivePlan) error{
 	"restore": (*archivePlan).restoreTimes,
-	"growth":  (*archivePlan).growth,
 	"memory":  (*archivePlan).archiverMemory,
-	"clients": (*archivePlan).clients,
 }
 
 func (plan *archivePlan) run(out io.Writer) error {
 	measure := archiveMeasures[plan.Measure]
 	if measure == nil || plan.Percent < 1 {
-		return errors.New("the plan needs a measure (restore, growth, memory or clients), and a percent of at least 1")
+		return errors.New("the plan needs a measure (restore or memory), and a percent of at least 1")
 	}
 	plan.out = out
 	if err := os.Setenv("PATH", strings.Join(plan.Path, string(os.PathListSeparator))); err != nil {

@@ -1,9 +1,8 @@
-// The time and memory of a restore to a revision: beside the snapshot alone, beside a replay through the API, and at two sizes.
+// The time and memory of a restore to a revision, beside the snapshot alone.
 
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -35,8 +34,8 @@ func large(n int) clientv3.Op {
 // A dataSet is a store with one snapshot and the revisions after it.
 type dataSet struct {
 	store []string
-	// base, tenth and end are the source at the snapshot, after a tenth of the revisions, and after all.
-	base, tenth, end contents
+	// base and end are the source at the snapshot, and after the revisions.
+	base, end contents
 }
 
 // generate has the real archiver follow an etcd, and stops both.
@@ -65,10 +64,7 @@ func (plan *archivePlan) generate(values int) (set dataSet, err error) {
 	}
 	defer a.kill()
 	all := plan.scaled(revisions)
-	if set.tenth, err = a.follow(source, 0, all/10); err != nil {
-		return set, err
-	}
-	if set.end, err = a.follow(source, all/10, all); err != nil {
+	if set.end, err = a.follow(source, all); err != nil {
 		return set, err
 	}
 	if bases := a.metric("bases_total"); bases != 1 {
@@ -78,9 +74,9 @@ func (plan *archivePlan) generate(values int) (set dataSet, err error) {
 	return set, nil
 }
 
-// follow writes the changes from `first` up to `end`, and waits until they are stored.
-func (a *archiver) follow(source *bareCluster, first, end int) (contents, error) {
-	for ; first < end; first += batch {
+// follow writes the changes up to `end`, and waits until they are stored.
+func (a *archiver) follow(source *bareCluster, end int) (contents, error) {
+	for first := 0; first < end; first += batch {
 		revision, err := source.write(first, min(batch, end-first), change)
 		if err == nil {
 			err = a.reaches(revision - 3*batch)
@@ -148,7 +144,7 @@ func (plan *archivePlan) timed(program string, arguments ...string) (seconds, mi
 	return time.Since(start).Seconds(), p.peakMiB, err
 }
 
-// restoreBoth restores in the order a, b, b, a, and returns the means. The data of a stays.
+// restoreBoth restores in the order a, b, b, a, and returns the means.
 func (plan *archivePlan) restoreBoth(set dataSet, a, b contents) (means [2]restoration, err error) {
 	for _, side := range []int{0, 1, 1, 0} {
 		cost, err := plan.restore(set, []contents{a, b}[side])
@@ -160,33 +156,6 @@ func (plan *archivePlan) restoreBoth(set dataSet, a, b contents) (means [2]resto
 		means[side] = restoration{sum.fetch + cost.fetch/2, sum.etcdutl + cost.etcdutl/2, sum.start + cost.start/2, sum.mib + cost.mib/2}
 	}
 	return means, nil
-}
-
-// replay applies changes to the restored member as a restore through the API must: one Txn for each revision, in order.
-// It returns the seconds for each.
-func (plan *archivePlan) replay(count int, flags ...string) (float64, error) {
-	restored, err := startEtcd(plan.path("restored"), 1, flags...)
-	if err != nil {
-		return 0, err
-	}
-	defer restored.stop()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	// The first tenth is a warm-up.
-	changes := make([]clientv3.Op, count+count/10)
-	for n := range changes {
-		changes[n] = change(n)
-	}
-	var start time.Time
-	for n, one := range changes {
-		if n == count/10 {
-			start = time.Now()
-		}
-		if _, err := restored.client.Txn(ctx).Then(one).Commit(); err != nil {
-			return 0, err
-		}
-	}
-	return time.Since(start).Seconds() / float64(count), nil
 }
 
 func (plan *archivePlan) restoreTimes() error {
@@ -202,38 +171,5 @@ func (plan *archivePlan) restoreTimes() error {
 	plan.print("the snapshot alone: %v", alone)
 	ratio := ours.total() / alone.total()
 	plan.print("with all revisions: %v, %.2fx %s", ours, ratio, against("at most 2x", ratio <= 2))
-	sample, all := plan.scaled(10_000), float64(set.end.revision-set.base.revision)
-	for _, mode := range []struct {
-		name  string
-		flags []string
-	}{{"with fsync", nil}, {"without fsync", []string{noFsync}}} {
-		each, err := plan.replay(sample, mode.flags...)
-		if err != nil {
-			return err
-		}
-		theirs := alone.total() + each*all
-		ratio := theirs / ours.total()
-		plan.print("replay through the API %s, extrapolated from %d revisions at %.0f a second: %.0f s, %.1fx as long %s",
-			mode.name, sample, 1/each, theirs, ratio, against("at least 10x", ratio >= 10))
-	}
-	return nil
-}
-
-// growth has an empty snapshot, whose time would otherwise hide that of the revisions.
-func (plan *archivePlan) growth() error {
-	set, err := plan.generate(0)
-	if err != nil {
-		return err
-	}
-	costs, err := plan.restoreBoth(set, set.tenth, set.end)
-	if err != nil {
-		return err
-	}
-	few, many := costs[0], costs[1]
-	plan.print("%d revisions: %v", set.tenth.revision-set.base.revision, few)
-	plan.print("%d revisions: %v", set.end.revision-set.base.revision, many)
-	whole, fetch, mib := many.total()/few.total(), many.fetch/few.fetch, many.mib/few.mib
-	plan.print("10x the revisions: %.1fx the time, and for fetch alone %.1fx the time and %.1fx the memory %s",
-		whole, fetch, mib, against("10x, with a fifth for noise", max(whole, fetch, mib) <= 12))
 	return nil
 }

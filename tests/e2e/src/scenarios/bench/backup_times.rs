@@ -1,5 +1,5 @@
-//! The cost of a backup of 2 GB, compared with `etcdctl snapshot save` to the same disk. No time is asserted:
-//! tests/BENCHMARKS.md has the method.
+//! The cost of a backup of 1 GB, compared with `etcdctl snapshot save` to the same disk, and the time of its restore. No time is
+//! asserted: docs/reference/performance.md has the figures.
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
@@ -8,6 +8,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
+use etcd_client::GetOptions;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
@@ -16,20 +17,22 @@ use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::procs::{self, Process};
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::shared::backups::{completed, object, source, volume};
+use crate::scenarios::shared::backups::{completed, object, volume};
+use crate::scenarios::shared::steps;
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Bench,
     "backup-times",
-    "how long a backup of 2 GB takes, what memory it needs, and what writers notice, beside etcdctl snapshot save",
+    "the time and memory of a backup of 1 GB beside etcdctl snapshot save, what writers notice, and the time of its restore",
     times
 )
 .within(1800)];
 
 /// The bytes of a value, and the number of values: half of a value compresses.
 const VALUE: usize = 1_000_000;
-const VALUES: u32 = 2_000;
+const VALUES: u32 = 1_000;
+const ROUNDS: u32 = 3;
 /// The CPU limit of a throttled backup.
 const GENTLE: &str = "50m";
 /// The memory that a backup may use, in MiB.
@@ -64,37 +67,65 @@ pub(super) fn percent() -> Result<u32> {
 
 async fn times(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo").without_tls();
-    let mut manifest = cluster.manifest(3);
-    manifest["spec"]["etcdOptions"] = json!(["--quota-backend-bytes=8000000000"]);
-    manifest["spec"]["storage"]["size"] = json!("10Gi");
-    cx.kubectl.apply(&manifest).await?;
+    cx.kubectl.apply(&manifest(&cluster)).await?;
     cluster.converged(3, secs(180)).await?;
     fill(&cluster).await?;
     cx.kubectl.apply(&volume("10Gi")).await?;
-    for (round, apart) in [false, false, true, true].into_iter().enumerate() {
+    cx.watch.pause(true);
+    for round in 0..ROUNDS {
         let follower = (cluster.leader().await? + 1) % 3;
-        if apart {
-            cx.note("the source and its backup have one core, the other members and the client another");
-            set_apart(&cluster, follower, None).await?;
-        }
         let idle = writes_during(&cluster, tokio::time::sleep(secs(10))).await?;
         cx.note(format!("without a backup: {:.0} writes a second", idle.1));
         cx.note(format!(
             "etcdctl snapshot save: {}",
-            by_etcdctl(&cluster, follower, apart).await?
+            by_etcdctl(&cluster, follower).await?
         ));
-        let cost = by_job(&cluster, &format!("backup-{round}"), json!({}), apart).await?;
+        let cost = by_job(&cluster, &format!("backup-{round}"), json!({})).await?;
         cx.note(format!("EtcdBackup: {cost}"));
-        if round % 2 == 1 {
-            let job = json!({ "resources": { "requests": { "cpu": "10m" }, "limits": { "cpu": GENTLE } } });
-            let cost = by_job(&cluster, &format!("gentle-{round}"), job, apart).await?;
-            cx.note(format!("EtcdBackup with a CPU limit of {GENTLE}: {cost}"));
-        }
+    }
+    let job = json!({ "resources": { "requests": { "cpu": "10m" }, "limits": { "cpu": GENTLE } } });
+    let cost = by_job(&cluster, "gentle", job).await?;
+    cx.note(format!("EtcdBackup with a CPU limit of {GENTLE}: {cost}"));
+    steps::delete(&cluster).await?;
+    for round in 0..ROUNDS {
+        restore(
+            cx.cluster(&format!("copy-{round}")).without_tls(),
+            &format!("backup-{round}"),
+        )
+        .await?;
     }
     Ok(())
 }
 
-async fn by_etcdctl(cluster: &Cluster<'_>, seat: u32, apart: bool) -> Result<Cost> {
+fn manifest(cluster: &Cluster<'_>) -> Value {
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["storage"] = json!({ "size": "10Gi", "whenDeleted": "Delete" });
+    manifest
+}
+
+/// Times a restore from `kubectl apply` until the Service has all the keys, and until the cluster is ready.
+async fn restore(copy: Cluster<'_>, backup: &str) -> Result<()> {
+    let (mut manifest, start) = (manifest(&copy), Instant::now());
+    manifest["spec"]["bootstrap"] = json!({ "restore": { "backupName": backup } });
+    copy.cx.kubectl.apply(&manifest).await?;
+    let count = until("a read", secs(600), async || {
+        let all = GetOptions::new().with_prefix().with_count_only();
+        Ok(copy.client().await?.get("large/", Some(all)).await?.count())
+    });
+    let (count, serves) = (count.await?, start.elapsed());
+    ensure!(
+        count == i64::from(VALUES * percent()? / 100),
+        "{count} keys were restored"
+    );
+    steps::ready(&copy, 3).await?;
+    copy.cx.note(format!(
+        "a restore serves after {serves:.1?}, and has three members after {:.1?}",
+        start.elapsed()
+    ));
+    steps::delete(&copy).await
+}
+
+async fn by_etcdctl(cluster: &Cluster<'_>, seat: u32) -> Result<Cost> {
     let file = cluster.cx.world.bed.root().join("out/backup-times.db");
     let mut etcdctl = Command::new(etcdctl(cluster.cx).await?);
     etcdctl
@@ -107,51 +138,21 @@ async fn by_etcdctl(cluster: &Cluster<'_>, seat: u32, apart: bool) -> Result<Cos
         .kill_on_drop(true)
         .spawn()?;
     let saves = |process: &Process| process.command.get(2).is_some_and(|word| word == "snapshot");
-    let cost = cost_of(cluster, saves, async || Ok(apart.then_some(seat))).await?;
+    let cost = cost_of(cluster, saves).await?;
     let ended = child.wait().await?;
     ensure!(ended.success(), "etcdctl snapshot save: {ended}");
     std::fs::remove_file(&file)?;
     Ok(cost)
 }
 
-async fn by_job(cluster: &Cluster<'_>, name: &str, job: Value, apart: bool) -> Result<Cost> {
+async fn by_job(cluster: &Cluster<'_>, name: &str, job: Value) -> Result<Cost> {
     let backup = json!({ "clusterName": "demo", "store": { "claimName": "backups" }, "job": job });
     cluster.cx.kubectl.apply(&object("EtcdBackup", name, backup)).await?;
     let saves = |process: &Process| process.command[0].ends_with("muster-backup");
-    let chosen = async || match apart {
-        true => until("its source", secs(20), async || source(cluster, name).await)
-            .await
-            .map(Some),
-        false => Ok(None),
-    };
-    let cost = cost_of(cluster, saves, chosen).await?;
+    let cost = cost_of(cluster, saves).await?;
     completed(cluster.cx, &format!("etcdbackup/{name}")).await?;
     ensure!(cost.memory <= MOST_MEMORY, "{cost}");
     Ok(cost)
-}
-
-/// Gives the source of a snapshot and its reader the second core, and the other members and this program the first, as if they were
-/// two nodes. The disk stays one.
-async fn set_apart(cluster: &Cluster<'_>, source: u32, reader: Option<&Process>) -> Result<()> {
-    let mut cores = vec![(std::process::id().cast_signed(), 0)];
-    cores.extend(reader.map(|reader| (reader.pid, 1)));
-    for seat in 0..3 {
-        let etcd = procs::find(|process| process.is_etcd_of(&cluster.cx.namespace, &cluster.seat(seat)))?;
-        cores.extend(etcd.iter().map(|etcd| (etcd.pid, i32::from(seat == source))));
-    }
-    for (pid, core) in cores {
-        let mut taskset = Command::new("taskset");
-        let done = taskset
-            .args(["-a", "-c", "-p", &core.to_string(), &pid.to_string()])
-            .output()
-            .await?;
-        ensure!(
-            done.status.success(),
-            "taskset: {}",
-            String::from_utf8_lossy(&done.stderr)
-        );
-    }
-    Ok(())
 }
 
 async fn etcdctl(cx: &Ctx) -> Result<String> {
@@ -160,17 +161,10 @@ async fn etcdctl(cx: &Ctx) -> Result<String> {
     Ok(format!("{programs}/etcdctl"))
 }
 
-/// Waits until a process starts and exits. If `source` returns a seat, the two share a core of their own.
-async fn cost_of(
-    cluster: &Cluster<'_>,
-    fits: impl Fn(&Process) -> bool,
-    source: impl AsyncFn() -> Result<Option<u32>>,
-) -> Result<Cost> {
+/// Waits until a process starts and exits.
+async fn cost_of(cluster: &Cluster<'_>, fits: impl Fn(&Process) -> bool) -> Result<Cost> {
     let process = procs::appears("the program", secs(60), fits).await?;
     let start = Instant::now();
-    if let Some(seat) = source().await? {
-        set_apart(cluster, seat, Some(&process)).await?;
-    }
     let mut memory = 0.0_f64;
     let work = async {
         while let Some(highest) = highest(&process) {

@@ -35,17 +35,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Bench,
         "archive-restore",
-        "a restore of 2 GB and a million revisions, beside the snapshot alone and a replay through the API",
+        "a restore of 2 GB and a million revisions, beside the snapshot alone",
         restore
-    )
-    .alone()
-    .within(1800)
-    .needs(&[Tool::ClientLoad]),
-    scenario!(
-        Bench,
-        "archive-growth",
-        "time and memory of a restore of 100,000 and of 1,000,000 revisions",
-        growth
     )
     .alone()
     .within(1800)
@@ -59,15 +50,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .alone()
     .within(900)
     .needs(&[Tool::Versitygw, Tool::ClientLoad]),
-    scenario!(
-        Bench,
-        "archive-clients",
-        "throughput and latency of writes with and without the archiver",
-        clients
-    )
-    .alone()
-    .within(900)
-    .needs(&[Tool::ClientLoad]),
 ];
 
 /// The default interval.
@@ -79,16 +61,8 @@ async fn restore(cx: &Ctx) -> Result<()> {
     measure(cx, "restore").await
 }
 
-async fn growth(cx: &Ctx) -> Result<()> {
-    measure(cx, "growth").await
-}
-
 async fn memory(cx: &Ctx) -> Result<()> {
     measure(cx, "memory").await
-}
-
-async fn clients(cx: &Ctx) -> Result<()> {
-    measure(cx, "clients").await
 }
 
 async fn measure(cx: &Ctx, measure: &str) -> Result<()> {

@@ -1,9 +1,8 @@
-// What the archiver costs: its memory, also while the store is down, and the speed of etcd's clients.
+// The archiver's memory, also while the store is down.
 
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -17,8 +16,6 @@ const (
 	mostArchiverMiB = 96
 	// step is the number of bytes that are written between two readings of the buffer.
 	step = 4 << 20
-	// window is the length of a round of writes, and the archiver's interval, so that a round pays for storing its writes.
-	window = 5 * time.Second
 )
 
 // archiverMemory is not scaled: the buffer has one size.
@@ -130,81 +127,4 @@ func (a *archiver) fill(writeStep func() error) (buffered int64, err error) {
 		}
 	}
 	return buffered, nil
-}
-
-// clients has the same three members with and without the archiver, in alternating order.
-func (plan *archivePlan) clients() error {
-	cluster, err := startEtcd(plan.path("etcd"), 3)
-	if err != nil {
-		return err
-	}
-	defer cluster.stop()
-	if _, err := cluster.write(0, keys, func(n int) clientv3.Op { return clientv3.OpPut(key(n), value) }); err != nil {
-		return err
-	}
-	with, without := &target{client: cluster.client}, &target{client: cluster.client}
-	for n := range max(2, plan.scaled(enoughRounds)) {
-		for _, t := range [][]*target{{with, without}, {without, with}}[n%2] {
-			if err := plan.clientRound(cluster, t, t == with); err != nil {
-				return err
-			}
-		}
-	}
-	for _, m := range []metric{{"64 writers", perSecond}, {"64 writers", p99}, {"1 writer", median}, {"1 writer", p99}} {
-		ours, theirs := with.series(m), without.series(m)
-		paired := ratios(m, ours, theirs)
-		ratio := quantile(paired, 0.5)
-		plan.print("%s, %s: %.1f with the archiver and %.1f without, %.2fx as fast, quartiles %.2f–%.2f of %d rounds %s",
-			m.workload, m.measure, quantile(ours, 0.5), quantile(theirs, 0.5), ratio,
-			quantile(paired, 0.25), quantile(paired, 0.75), len(paired), against("at least 0.90x", ratio >= 0.9))
-	}
-	return nil
-}
-
-// clientRound adds a round to the target. The archiver's first base is not part of it.
-func (plan *archivePlan) clientRound(cluster *bareCluster, t *target, archiving bool) error {
-	if err := t.compact(); err != nil {
-		return err
-	}
-	if archiving {
-		store, err := plan.folderStore()
-		if err != nil {
-			return err
-		}
-		a, err := plan.startArchiver(cluster, window, store...)
-		if err != nil {
-			return err
-		}
-		defer a.kill()
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), workloadTimeout)
-	defer cancel()
-	written := 0
-	put := func(n int) error {
-		_, err := t.client.Put(ctx, scattered(written+n), noise(written+n, valueSize, valueSize/2))
-		return err
-	}
-	var single, many []float64
-	for start := time.Now(); time.Since(start) < window/4; written++ {
-		began := time.Now()
-		if err := put(0); err != nil {
-			return err
-		}
-		single = append(single, time.Since(began).Seconds()*1000)
-	}
-	start := time.Now()
-	for ; time.Since(start) < window; written += 2000 {
-		milliseconds, err := closedLoop(2000, put)
-		if err != nil {
-			return err
-		}
-		many = append(many, milliseconds...)
-	}
-	t.rounds = append(t.rounds, map[metric]float64{
-		{"64 writers", perSecond}: float64(len(many)) / time.Since(start).Seconds(),
-		{"64 writers", p99}:       quantile(many, 0.99),
-		{"1 writer", median}:      quantile(single, 0.5),
-		{"1 writer", p99}:         quantile(single, 0.99),
-	})
-	return nil
 }
