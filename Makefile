@@ -459,7 +459,8 @@ ifneq ($(guest),)
 	@hack/guest/clean-up.sh
 else
 	@$(testbed) down
-	rm -rf out
+	@rm -rf out
+	@echo "The test cluster and out/ are removed. Compiled programs stay in target/ and ~/.cache/muster (MUSTER_CACHE)."
 endif
 
 .PHONY: prerequisites

@@ -28,7 +28,8 @@ agents() { jq -r '.items[0].status.seats[]? | "\(.name)  \(.why)"'; }
 settled() {
 	jq -e --argjson size "$1" '
 		(.items[1].status | .replicas == $size and .readyReplicas == $size)
-		and (.items[0].status.members // [] | length == $size and all(.role == "Voter" and .started))' >/dev/null
+		and (.items[0].status.members // [] | length == $size and all(.role == "Voter" and .started))
+		and (.items[0].status.seats // [] | map(select(.phase == "Voter")) | length >= $size)' >/dev/null
 }
 
 # watch_until SIZE: prints each change once
@@ -103,6 +104,8 @@ show_scaling() (
 	work=$(mktemp -d) prefix=demo/$(date +%s)/ shown=''
 	trap 'rm -f "$work/writing"; scale_operator 1; wait; rm -rf "$work"' EXIT
 	stage "creating an etcd cluster of 3. Each pod's agent adds its own member as a learner, which votes once it has the data"
+	! kd get "etcdcluster/$NAME" >/dev/null 2>&1 ||
+		say "an earlier run's cluster is reused. A pod that returns to its old volume sets that data aside, and joins as a new member"
 	say "the lines below are from the agents; seat N is the place of the pod $NAME-N"
 	command_line "$KUBECTL apply -f $SAMPLE"
 	apply_sample

@@ -28,7 +28,7 @@ need_context() {
 	command -v jq >/dev/null || die "jq is not in PATH: install it (https://jqlang.org/download/)"
 	contexts=$(kubectl config get-contexts --output name)
 	if [[ -z ${CONTEXT:-} ]] || ! grep -qxF -- "$CONTEXT" <<<"$contexts"; then
-		die "CONTEXT='${CONTEXT:-}' is not in your kubeconfig. Set it to one of: $(xargs <<<"${contexts:-(there is none)}")"
+		die "CONTEXT='${CONTEXT:-}' is not in your kubeconfig. Set it to one of: $(xargs <<<"${contexts:-(there is none; leave it out for a local Kubernetes)}")"
 	fi
 	minor=$(kc --request-timeout 20s get --raw /version | jq -r '.gitVersion | split(".")[1]') || die "cannot reach the cluster of context $CONTEXT"
 	((minor >= 29)) || die "context $CONTEXT has Kubernetes 1.$minor, and Muster needs 1.29 or later"
