@@ -1,4 +1,6 @@
 //! With its default request, the operator keeps its Lease on a node whose CPUs another pod saturates.
+//!
+//! Run it with `PROFILE=dev`. With this much work, only the unoptimized operator loses its Lease at a request of 10m.
 
 use std::path::Path;
 
