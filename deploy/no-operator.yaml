@@ -327,7 +327,7 @@ spec:
           value: etcd
         - name: MUSTER_ETCD_IMAGE
           value: gcr.io/etcd-development/etcd:v3.6.16
-        image: registry.invalid/muster/agent:0.4.0
+        image: registry.invalid/muster/agent:0.5.0
         lifecycle:
           postStart:
             exec:
