@@ -2,7 +2,9 @@
 //!
 //! Lists of names (`*.txt`) may only grow. `RELEASE=COMMIT cargo test --workspace released` writes those of a new release. Its
 //! `samples/` and `stored/` are copied from `deploy/samples` and from a cluster that it made, and `version.txt` has its version.
-//! `stored/chart-store` is the PVC to which a release of its etcd chart saved snapshots.
+//! `stored/chart-store` is the PVC to which a release of its etcd chart saved snapshots. If that release was restored in between,
+//! `stored/pin.txt` has its source. `stored/recovering-configmap.json` is the birth record of a recovery that has begun,
+//! and `stored/outage-configmap.json` one with quorum checks.
 //! `tests/deploy/chart/released_test.go` writes and checks the fixtures of the charts.
 
 #![allow(clippy::missing_panics_doc, reason = "these functions are assertions")]

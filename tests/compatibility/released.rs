@@ -129,7 +129,12 @@ fn released_objects_are_read_with_their_status() {
 
 #[test]
 fn released_birth_records_are_read_and_written_back_whole() {
-    for path in paths("stored/configmap.json") {
+    for path in [
+        paths("stored/configmap.json"),
+        paths("stored/recovering-configmap.json"),
+    ]
+    .concat()
+    {
         let record: Value = serde_json::from_str(&read(&path)).unwrap();
         let data: BTreeMap<String, String> = serde_json::from_value(record["data"].clone()).unwrap();
         let record = BirthRecord::from_data(&data).unwrap();

@@ -71,3 +71,29 @@ async fn the_store_of_a_released_chart_restores_its_latest_snapshot_with_the_pas
         }
     }
 }
+
+#[tokio::test]
+async fn a_source_that_a_release_has_pinned_is_not_restored_again_unasked() {
+    for path in muster_test_compatibility::paths("stored/pin.txt") {
+        let world = World::with_store(&format!("file://{}", path.with_file_name("chart-store").display()));
+        let pin = muster_test_compatibility::read(&path);
+        let key = pin.trim();
+        let seat = Seat::start(&[], &[], None).await;
+        let restore = [
+            "restore",
+            "--key",
+            key,
+            "--pin",
+            key,
+            "--own-name",
+            "prod/shop-etcd",
+            "--to",
+            &seat.url,
+        ];
+        let refusal = world.run(&restore).await.unwrap_err();
+        assert!(
+            refusal.contains("may be left over from an earlier restore"),
+            "{refusal}"
+        );
+    }
+}
