@@ -21,7 +21,9 @@ const LONGEST: Duration = Duration::from_secs(30);
 const SLOW: Duration = Duration::from_secs(15);
 /// The interval while the root password, new tokens or the backup before an upgrade is awaited, or a PVC is not watched.
 const UNWATCHED: Duration = Duration::from_secs(60);
-/// The interval while PVCs fail to expand.
+/// After this time, a pod that is still unready has passed every threshold for an obstacle and for a rollout.
+const LASTING: Duration = Duration::from_secs(150);
+/// The interval from then on, and while PVCs fail to expand.
 const STUCK: Duration = Duration::from_secs(300);
 
 /// The delay before the next reconciliation of a cluster that needs no further write; `None` to wait for a change.
@@ -48,8 +50,11 @@ pub(crate) fn when_settled(
     // No watch reports the deletion of a PVC that lacks the cluster label.
     let has_pod = |seat| observed.pods.iter().any(|pod| pod.seat == seat);
     let has_own_pvc = spec.pvc.is_some() && observed.pvcs.iter().any(|pvc| !pvc.labelled && has_pod(pvc.seat));
+    // The repair of a Secret may be what the pods are waiting for.
+    let awaits_repair = certificates.is_some_and(|state| state.problem.is_some() || !state.stuck.is_empty());
+    let unready = while_unready(observed, plan.size.size, now);
     let delays = [
-        while_unready(observed, plan.size.size, now),
+        unready.map(|delay| if awaits_repair { delay.min(LONGEST) } else { delay }),
         renewal.map(|at| until(at, now)),
         plan.healing.due.map(|at| until(at, now)),
         desired
@@ -106,6 +111,14 @@ pub(crate) fn while_unready(observed: &ObservedCluster, size: u32, now: Timestam
     let ready = previous(&observed.cluster, READY).filter(|ready| ready.status != "True");
     let age = ready.map(|ready| now.duration_since(ready.last_transition_time.0));
     let age = age.and_then(|age| Duration::try_from(age).ok()).unwrap_or_default();
+    let is_recent = |since: Timestamp| until(now, since) < LASTING;
+    let has_changed = observed
+        .pods
+        .iter()
+        .any(|pod| !pod.ready && pod.unready_since.or(pod.created).is_some_and(is_recent));
+    if age >= LASTING && !has_changed {
+        return Some(STUCK);
+    }
     Some((age / 2).clamp(SHORTEST, LONGEST))
 }
 
@@ -156,8 +169,18 @@ mod tests {
         let pause = |second: i64| while_unready(&observed, 3, at(second)).unwrap();
         assert_eq!(pause(1), SHORTEST);
         assert_eq!(pause(20), Duration::from_secs(10));
-        assert_eq!(pause(86_400), LONGEST);
+        assert_eq!(pause(149), LONGEST);
+        assert_eq!(pause(86_400), STUCK);
         assert_eq!(pause(-5), SHORTEST, "another clock");
+    }
+
+    #[test]
+    fn another_unready_pod_is_polled_although_the_trouble_has_lasted() {
+        let mut observed = observed();
+        observed.pods[0].ready = false;
+        observed.pods[0].unready_since = Some(at(1_000));
+        assert_eq!(while_unready(&observed, 3, at(1_149)), Some(LONGEST));
+        assert_eq!(while_unready(&observed, 3, at(1_150)), Some(STUCK));
     }
 
     #[test]
