@@ -75,6 +75,22 @@ pub(crate) async fn etcdctl(kubernetes: &ApiAccess, pod: &str, arguments: &[&str
     answer.unwrap_or_else(|_| Err(anyhow!("{pod} did not respond within {} s", limit.as_secs())))
 }
 
+/// Has a pod's agent defragment its member after letting its clients go. Returns false if the agent is too old for that.
+///
+/// # Errors
+/// The agent cannot be asked, or reports a failure. It has timeouts of its own.
+pub(crate) async fn defragment_without_clients(kubernetes: &ApiAccess, pod: &str) -> Result<bool> {
+    let outcome = run(&kubernetes.api(), pod, &[LAUNCHER, "defrag"]).await?;
+    if outcome.is_refusal() {
+        return Ok(false);
+    }
+    match exit_code(outcome.status).with_context(|| format!("{pod} continues by itself"))? {
+        0 => Ok(true),
+        1 => bail!("{pod}: {}", last_words(&outcome.complaints)),
+        _ => bail!("the etcd container of {pod} stopped during the defragmentation; the member restarts with its data"),
+    }
+}
+
 async fn run(pods: &Api<Pod>, pod: &str, command: &[&str]) -> Result<Outcome> {
     let streams = AttachParams::default().container(ETCD).max_stdout_buf_size(BUFFER);
     let process = pods.exec(pod, command.iter().copied(), &streams).await;

@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use muster_membership::timing;
 use tokio::net::UnixStream;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use crate::socket::protocol::{self, FromAgent, HEARTBEAT_INTERVAL, Lines, SOCKET, ToAgent};
 
@@ -20,11 +21,14 @@ const REMOVAL_BY_PEERS: Duration = timing::TIME_TO_LEAVE
     .saturating_add(timing::TIME_TO_DEPUTISE)
     .saturating_add(timing::FRESHNESS);
 
+/// The end of the grace period that is left for etcd's shutdown.
+const SHUTDOWN_TIME: Duration = Duration::from_secs(10);
+
 /// The agent's socket and the hook's timeouts.
 #[derive(Debug, Clone)]
 pub(crate) struct LeaveConfig {
     pub(crate) socket: PathBuf,
-    /// The limit on the hook's total run time.
+    /// The limit on the hook's total run time, unless the agent reports a longer grace period.
     pub(crate) deadline: Duration,
     /// How long to retry connecting to the agent before the fallback starts.
     pub(crate) agent_wait: Duration,
@@ -75,13 +79,15 @@ where
     F: FnOnce() -> Fut,
     Fut: Future<Output = ()>,
 {
+    let started = Instant::now();
+    let limit = watch::Sender::new(config.deadline);
     let work = async {
-        let mut answer = request_leave(&config, config.agent_wait, &mut print_progress).await;
+        let mut answer = request_leave(&config, config.agent_wait, &limit, &mut print_progress).await;
         if answer.is_none() {
             print_progress("the agent is not responding; transferring leadership and keeping etcd running briefly");
             answer = tokio::select! {
                 () = without_agent() => None,
-                answer = request_leave(&config, config.fallback_timeout, &mut print_progress) => answer,
+                answer = request_leave(&config, config.fallback_timeout, &limit, &mut print_progress) => answer,
             };
         }
         match answer {
@@ -89,7 +95,15 @@ where
             None => LeaveOutcome::WithoutAgent,
         }
     };
-    timeout(config.deadline, work).await.unwrap_or(LeaveOutcome::Deadline)
+    let mut work = std::pin::pin!(work);
+    loop {
+        let known = *limit.borrow();
+        match timeout_at(started + known, &mut work).await {
+            Ok(outcome) => return outcome,
+            Err(_) if *limit.borrow() == known => return LeaveOutcome::Deadline,
+            Err(_) => {}
+        }
+    }
 }
 
 /// Repeats the request until the agent releases the hook. `None` if the agent does not respond within `wait`, or stops
@@ -97,6 +111,7 @@ where
 async fn request_leave(
     config: &LeaveConfig,
     wait: Duration,
+    limit: &watch::Sender<Duration>,
     print_progress: &mut impl FnMut(&str),
 ) -> Option<(bool, String)> {
     let mut give_up = Instant::now() + wait;
@@ -111,6 +126,9 @@ async fn request_leave(
                         print_progress(&why);
                         said = why;
                     }
+                    FromAgent::LeaveGrace { period } => {
+                        limit.send_modify(|limit| *limit = period.saturating_sub(SHUTDOWN_TIME).max(*limit));
+                    }
                     FromAgent::LeaveDone { left, why } => return Some((left, why)),
                     _ => {}
                 }
@@ -120,7 +138,7 @@ async fn request_leave(
         if pause >= give_up {
             return None;
         }
-        tokio::time::sleep_until(pause).await;
+        sleep_until(pause).await;
     }
 }
 
@@ -265,6 +283,32 @@ mod tests {
         let end = leave(config(path), |_| {}, || async {}).await;
         assert_eq!(end, LeaveOutcome::WithoutAgent);
         assert!(began.elapsed() < Duration::from_secs(12), "{:?}", began.elapsed());
+    }
+
+    #[tokio::test]
+    async fn a_longer_grace_period_extends_the_deadline() {
+        let (_dir, path) = socket();
+        let mut server = listen(&path).unwrap();
+        let config = LeaveConfig {
+            heartbeat_timeout: Duration::from_secs(3_600),
+            ..config(path)
+        };
+        let began = Instant::now();
+        // Time is skipped only once the hook has read the agent's messages.
+        let skip_time = |why: &str| {
+            if why == "told" {
+                tokio::time::pause();
+            }
+        };
+        let agent = async {
+            let request = server.leaves.recv().await.unwrap();
+            request.grace(Duration::from_secs(300));
+            request.grace(Duration::from_secs(25));
+            request.progress("told");
+            request
+        };
+        let (end, _request) = tokio::join!(leave(config, skip_time, unneeded), agent);
+        assert_eq!((end, began.elapsed().as_secs()), (LeaveOutcome::Deadline, 290));
     }
 
     #[tokio::test(start_paused = true)]

@@ -15,6 +15,7 @@ mod publish;
 mod quorum_check;
 mod replacement;
 mod stateful_set;
+mod watches;
 mod workload;
 
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
@@ -30,6 +31,7 @@ pub(crate) use events::writer::EventWriter;
 pub(crate) use peers::{PeerAddress, Slices};
 pub(crate) use publish::{LeaderView, Publisher};
 pub(crate) use quorum_check::QuorumCheck;
+pub(crate) use watches::{Unchanged, WatchedRecord};
 pub(crate) use workload::WorkloadReader;
 
 use self::pods::SeatPod;

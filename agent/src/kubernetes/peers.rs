@@ -47,11 +47,14 @@ impl Kubernetes {
     /// # Errors
     /// The request failed.
     pub(crate) async fn read_slices(&self) -> Result<Slices, kube::Error> {
-        let names = self.config.names();
-        let (peers, clients) = (names.peer_service(), names.client_service());
-        let scope = ListParams::default().labels(&format!("{SERVICE} in ({peers},{clients})"));
+        let scope = ListParams::default().labels(&self.slice_selector());
         let list = self.slices.list(&scope).await?;
         Ok(read(&self.config, &list.items))
+    }
+
+    pub(super) fn slice_selector(&self) -> String {
+        let names = self.config.names();
+        format!("{SERVICE} in ({},{})", names.peer_service(), names.client_service())
     }
 }
 

@@ -10,9 +10,6 @@ use serde::Deserialize;
 
 use super::Kubernetes;
 
-/// The longest grace period that the preStop hook uses, because it has a deadline of its own.
-const USABLE_GRACE: SignedDuration = SignedDuration::from_secs(120);
-
 /// A seat's pod.
 #[derive(Debug, Clone, Deserialize, kube::Resource)]
 #[resource(inherit = Pod)]
@@ -37,8 +34,9 @@ impl SeatPod {
 
     /// When etcd must have stopped, if the pod is deleted.
     pub(crate) fn grace_ends(&self) -> Option<Timestamp> {
-        let longest = self.deleted_at()?.checked_add(USABLE_GRACE).ok()?;
-        Some(longest.min(self.metadata.deletion_timestamp.as_ref()?.0))
+        self.deleted_at()
+            .and(self.metadata.deletion_timestamp.as_ref())
+            .map(|time| time.0)
     }
 
     /// When the pod was last ready, created or deleted; `None` while it is ready. A deletion may be its repair.
@@ -90,7 +88,7 @@ mod tests {
             (None, None, Some(0), None),
             (Some("False"), None, Some(10), None),
             (Some("False"), Some(30), Some(20), Some(50)),
-            (Some("True"), Some(600), None, Some(140)),
+            (Some("True"), Some(600), None, Some(620)),
         ] {
             let condition =
                 ready.map(|it| json!({ "type": "Ready", "status": it, "lastTransitionTime": at(10).to_string() }));

@@ -5,17 +5,16 @@
 
 use std::collections::BTreeMap;
 
+use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 use kube::api::{Patch, PatchParams};
 use muster_api::HexId;
+use muster_api::protocol::names::QUORUM_CHECK_PREFIX as PREFIX;
 use muster_membership::{ClusterId, Identity, MemberId, Seat};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::Kubernetes;
-
-/// The annotation's name, which ends with the seat that asks.
-const PREFIX: &str = "etcd.etcd.io/quorum-check-";
 
 /// The value of the annotation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,6 +53,17 @@ impl QuorumCheck {
     }
 }
 
+/// The checks of all seats.
+pub(super) fn checks_in(record: &ConfigMap) -> BTreeMap<Seat, QuorumCheck> {
+    let parse = |(name, value): (&String, &String)| {
+        Some((
+            Seat(name.strip_prefix(PREFIX)?.parse().ok()?),
+            serde_json::from_str(value).ok()?,
+        ))
+    };
+    record.annotations().iter().filter_map(parse).collect()
+}
+
 impl Kubernetes {
     /// Reads the checks of all seats.
     ///
@@ -61,13 +71,7 @@ impl Kubernetes {
     /// The request failed, or there is no birth record.
     pub(crate) async fn quorum_checks(&self) -> Result<BTreeMap<Seat, QuorumCheck>, kube::Error> {
         let record = self.config_maps.get(&self.config.names().birth_record()).await?;
-        let parse = |(name, value): (&String, &String)| {
-            Some((
-                Seat(name.strip_prefix(PREFIX)?.parse().ok()?),
-                serde_json::from_str(value).ok()?,
-            ))
-        };
-        Ok(record.annotations().iter().filter_map(parse).collect())
+        Ok(checks_in(&record))
     }
 
     /// Writes or removes a seat's check. The record's data is not touched.
@@ -82,5 +86,25 @@ impl Kubernetes {
             .patch(&record, &PatchParams::default(), &patch)
             .await
             .map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_test_compatibility::{paths, read};
+
+    use super::*;
+
+    #[test]
+    fn the_checks_of_a_release_are_read_and_written_back_whole() {
+        for path in paths("stored/outage-configmap.json") {
+            let record: ConfigMap = serde_json::from_str(&read(&path)).unwrap();
+            let checks = checks_in(&record).into_iter();
+            let written = BTreeMap::from_iter(
+                checks.map(|(seat, check)| (format!("{PREFIX}{}", seat.0), json!(check).to_string())),
+            );
+            assert!(!written.is_empty());
+            assert_eq!(&written, record.annotations());
+        }
     }
 }

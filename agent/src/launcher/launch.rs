@@ -11,7 +11,7 @@
 //!
 //! Until there is a WAL, the launcher requests a new plan after a failed start, because the kubelet's restart backoff
 //! would slow down joining. After that, the container exits whenever etcd does, so that crashes show in its restart
-//! count. The exception is an etcd that the agent stops, because its member is leaving or cannot serve: a container
+//! count. The exception is an etcd that the agent stops, because its member leaves or restarts: a container
 //! restart would only delay the pod's termination or the member's return.
 
 use std::io;
@@ -25,6 +25,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 
+use super::closed_ports::ClosedPorts;
 use super::config::LaunchConfig;
 use super::link::{LinkEvent, keep_connected};
 use super::locking::Locking;
@@ -32,11 +33,11 @@ use super::prepare::Preparations;
 use super::readiness::Readiness;
 use super::stop::{GracefulStop, KillCause};
 use super::tail::{Kept, Tail};
-use super::{probes, programs};
+use super::{probes, programs, signals};
 use crate::net::backoff::Backoff;
 use crate::pod::environment;
 use crate::process::child::{self, Ended};
-use crate::socket::protocol::{Activity, Exit, FromAgent, LaunchId, Lock, StartOrder, ToAgent};
+use crate::socket::protocol::{Activity, Exit, FromAgent, LaunchId, Lock, StartOrder, StopManner, ToAgent};
 use crate::volume::wal;
 
 /// The initial and maximum backoff before another plan is requested.
@@ -60,22 +61,7 @@ const COMMAND_NOT_FOUND: u8 = 127;
 /// Runs etcd as the agent orders. Returns the container's exit status.
 pub(crate) async fn launch(config: LaunchConfig) -> io::Result<u8> {
     environment::log_dropped();
-    let (sender, signals) = mpsc::unbounded_channel();
-    for kind in [
-        SignalKind::terminate(),
-        SignalKind::interrupt(),
-        SignalKind::quit(),
-        SignalKind::hangup(),
-        SignalKind::user_defined1(),
-        SignalKind::user_defined2(),
-    ] {
-        let (mut received, sender) = (signal(kind)?, sender.clone());
-        tokio::spawn(async move {
-            while received.recv().await.is_some() {
-                _ = sender.send(kind);
-            }
-        });
-    }
+    let signals = signals::receive()?;
     let readiness = watch::Sender::default();
     tokio::spawn(probes::serve(readiness.clone(), READINESS_PORT));
     run(config, LaunchId(HexId(rand::random())), signals, readiness).await
@@ -161,6 +147,8 @@ struct RunningEtcd {
     /// The deadline for creating a WAL, after which the process is stopped.
     wal_deadline: Option<Instant>,
     tail: Tail,
+    /// The order's closed ports, until the drain ends.
+    closed: Option<ClosedPorts>,
 }
 
 impl Launch {
@@ -201,13 +189,20 @@ impl Launch {
         }
         if self.undrain_at.is_some_and(|at| at <= now) {
             self.undrain_at = None;
-            self.readiness.send_modify(|readiness| readiness.draining = false);
+            self.set_draining(false);
         }
         self.stop_if_no_wal(now);
         if let (Some(etcd), Some(cause)) = (&self.etcd, self.stop.as_mut().and_then(|stop| stop.check(now))) {
             cause.log(self.stopped_to_leave);
             child::kill(etcd.pid, KILL);
             (self.stop, self.killed) = (None, Some(cause));
+        }
+    }
+
+    fn set_draining(&mut self, drain: bool) {
+        self.readiness.send_modify(|readiness| readiness.draining = drain);
+        if !drain && let Some(etcd) = &mut self.etcd {
+            etcd.closed = None;
         }
     }
 
@@ -231,17 +226,19 @@ impl Launch {
         }
     }
 
-    /// Stops an etcd that cannot serve, so that its clients reconnect.
-    fn restart(&mut self, plan: u64, disk_hangs: bool) {
+    /// Stops etcd without ending the container, so that its clients reconnect.
+    fn restart(&mut self, plan: u64, manner: StopManner) {
         let Some(etcd) = self.etcd.as_ref().filter(|etcd| etcd.order.plan == plan) else {
             return;
         };
         self.readiness.send_modify(Readiness::note_restart);
-        if disk_hangs {
-            self.stop = Some(GracefulStop::unhurried(etcd.pid, Instant::now() + STOP_TIMEOUT));
-            self.stop_etcd(SignalKind::terminate(), STOP_TIMEOUT);
-        } else {
-            child::kill(etcd.pid, KILL);
+        match manner {
+            StopManner::AtOnce => child::kill(etcd.pid, KILL),
+            StopManner::AfterRequests => self.stop_etcd(SignalKind::terminate(), STOP_TIMEOUT),
+            StopManner::Unhurried => {
+                self.stop = Some(GracefulStop::unhurried(etcd.pid, Instant::now() + STOP_TIMEOUT));
+                self.stop_etcd(SignalKind::terminate(), STOP_TIMEOUT);
+            }
         }
     }
 
@@ -295,15 +292,18 @@ impl Launch {
                 }
             }
             LinkEvent::Message(FromAgent::Withdraw) => self.readiness.send_modify(Readiness::withdraw),
-            LinkEvent::Message(FromAgent::Restart { plan, disk_hangs }) => self.restart(plan, disk_hangs),
-            LinkEvent::Message(FromAgent::Drain { drain }) => {
-                self.readiness.send_modify(|readiness| readiness.draining = drain);
-            }
+            LinkEvent::Message(FromAgent::Restart { plan, manner }) => self.restart(plan, manner),
+            LinkEvent::Message(FromAgent::Drain { drain }) => self.set_draining(drain),
             LinkEvent::Message(FromAgent::Leaving) => self.leaving = self.etcd.is_some(),
             LinkEvent::Message(FromAgent::Noted { plan }) => {
                 self.unreported.take_if(|exit| exit.plan == plan);
             }
-            LinkEvent::Message(FromAgent::LeaveProgress { .. } | FromAgent::LeaveDone { .. }) => {}
+            LinkEvent::Message(
+                FromAgent::LeaveProgress { .. }
+                | FromAgent::LeaveGrace { .. }
+                | FromAgent::LeaveDone { .. }
+                | FromAgent::Defragmented { .. },
+            ) => {}
         }
         None
     }
@@ -370,6 +370,7 @@ impl Launch {
     }
 
     fn spawn(&mut self, order: StartOrder) -> io::Result<()> {
+        let closed = self.readiness.borrow().draining.then(|| ClosedPorts::at(&order.closed));
         let mut child = programs::spawn(&self.config.etcd, &order)?;
         let pid = Pid::from_child(&child);
         let stderr = child.stderr.take().ok_or_else(|| io::Error::other("no stderr"))?;
@@ -382,6 +383,7 @@ impl Launch {
             wal_deadline: order.log_within.map(|time| Instant::now() + time),
             order,
             tail,
+            closed,
         });
         self.readiness
             .send_modify(|readiness| readiness.note_run(Some((pid, data_dir))));
@@ -425,9 +427,9 @@ impl Launch {
         // A directory that cannot be read is not known to be empty. A WAL without a commit has no acknowledged writes, and
         // the next start does not use it.
         let has_wal = || wal::has_wal(data_dir).unwrap_or(true) && !wal::is_unborn(data_dir).unwrap_or(false);
-        // A sick member has served, and its volume may hang.
-        let was_sick = ended.is_some() && self.readiness.borrow().restarting;
-        let had_wal = was_sick || has_wal();
+        // A member that is restarted has served, and its volume may hang.
+        let was_restarted = ended.is_some() && self.readiness.borrow().restarting;
+        let had_wal = was_restarted || has_wal();
         let exit = Exit {
             plan,
             code: ended.and_then(Ended::code),
@@ -437,7 +439,7 @@ impl Launch {
             had_wal,
         };
         self.send(ToAgent::Exited(exit.clone()));
-        let meant = std::mem::take(&mut self.stopped_to_leave) || was_sick;
+        let meant = std::mem::take(&mut self.stopped_to_leave) || was_restarted;
         let left = meant || (self.leaving && exit.code == Some(0));
         self.leaving = false;
         self.unreported = Some(exit);

@@ -8,8 +8,10 @@
 //! Each pod has a copy of the executable, so it must stay small. It uses the socket protocol and the volume lock, but
 //! not the Kubernetes client, the etcd client or the sidecar's code.
 
+mod closed_ports;
 pub(crate) mod config;
 mod defaults;
+mod defrag;
 mod etcdctl;
 mod headroom;
 pub(crate) mod launch;
@@ -22,6 +24,7 @@ pub(crate) mod program;
 mod programs;
 pub(crate) mod readiness;
 mod requests;
+mod signals;
 mod stop;
 mod tail;
 mod threads;

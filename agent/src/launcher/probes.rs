@@ -12,8 +12,8 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::liveness::{self, Liveness};
 use super::readiness::{self, Readiness};
-use super::threads::is_runnable;
-use crate::socket::protocol::RUNNABLE_PATH;
+use super::threads::examine;
+use crate::socket::protocol::PROCESS_PATH;
 
 /// How long a probe is held open for a change: etcd becoming started, ready or not ready. The kubelet would probe again
 /// only after 1 s, and a leaving member serves until no Service sends it clients.
@@ -40,10 +40,16 @@ pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
         async move {
             match asked.as_str() {
                 "/livez" => signs.borrow().answer(answers.borrow().runs.is_some(), Instant::now()),
-                RUNNABLE_PATH => {
+                PROCESS_PATH => {
                     let pid = answers.borrow().runs.as_ref().map(|(pid, _)| *pid);
                     match pid {
-                        Some(pid) => Answer::text(StatusCode::OK, is_runnable(pid).await.to_string()),
+                        Some(pid) => {
+                            let process = examine(pid).await;
+                            Answer::text(
+                                StatusCode::OK,
+                                format!("[{},{}]", process.is_active, process.page_reads),
+                            )
+                        }
                         None => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "etcd is not running\n"),
                     }
                 }

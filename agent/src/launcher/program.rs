@@ -6,8 +6,8 @@
 use std::process::ExitCode;
 
 use super::config::LaunchConfig;
-use super::etcdctl;
 use super::launch::launch;
+use super::{defrag, etcdctl};
 use crate::hook;
 use crate::process::{logs, runtime};
 
@@ -34,13 +34,19 @@ fn run() -> anyhow::Result<ExitCode> {
         Some("launch") => return Ok(runtime::run(launch(config))??.into()),
         Some("--version") => println!("muster-launcher {}", env!("CARGO_PKG_VERSION")),
         Some("leave") => runtime::run(hook::run_hook(config.etcd))?,
+        Some("defrag") => {
+            if let Err(error) = runtime::run(defrag::request(config.socket))? {
+                eprintln!("{error:#}");
+                return Ok(ExitCode::FAILURE);
+            }
+        }
         Some("etcdctl") => {
             eprintln!("{}", etcdctl::exec(&config.etcd, std::env::args_os().skip(2)));
             return Ok(NOT_FOUND.into());
         }
         _ => {
             eprintln!(
-                "usage: muster-launcher launch (runs etcd in the pod) | leave (the pod's preStop hook) | etcdctl ARGUMENTS | --version"
+                "usage: muster-launcher launch (runs etcd in the pod) | leave (the pod's preStop hook) | defrag | etcdctl ARGUMENTS | --version"
             );
             return Ok(USAGE.into());
         }

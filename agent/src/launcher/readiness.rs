@@ -33,7 +33,7 @@ const MISSES: u8 = 2;
 pub(crate) struct Readiness {
     /// The process and its data directory, if etcd is running.
     pub(super) runs: Option<(Pid, PathBuf)>,
-    /// True from the order to restart an etcd that cannot serve until the next one starts.
+    /// True from the order to restart etcd until the next one starts.
     pub(super) restarting: bool,
     /// True if the agent wants Services to send no new clients.
     pub(crate) draining: bool,
@@ -84,7 +84,9 @@ impl Readiness {
     pub(super) fn answer(&self) -> Answer {
         let why = match self {
             Self { runs: None, .. } => "etcd is not running",
-            Self { draining: true, .. } => "draining: the member is leaving or the pod is terminating",
+            Self { draining: true, .. } => {
+                "draining: the member is leaving or being defragmented, or the pod is terminating"
+            }
             Self { stopping: true, .. } => "etcd is shutting down",
             Self { ready: false, .. } => "etcd does not report ready",
             _ => return Answer::text(StatusCode::OK, "ok\n"),

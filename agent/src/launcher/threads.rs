@@ -1,18 +1,33 @@
-//! Tells an etcd that lacks CPU from one that is stuck. Only its own container can see its threads.
+//! Reads what the kernel knows of etcd's work. Only its own container can see its threads.
 
 use std::fs;
 use std::time::Duration;
 
+use muster_membership::busy::Process;
 use rustix::process::Pid;
 
 /// The time between the two looks. An idle etcd also runs now and then.
 const INTERVAL: Duration = Duration::from_millis(30);
+/// The indexes for [`field`].
+const STATE: usize = 0;
+const MAJOR_FAULTS: usize = 9;
 
-/// Whether a thread of the process is running or waiting for a CPU, at each of two looks.
-pub(super) async fn is_runnable(pid: Pid) -> bool {
-    let was_runnable = look(pid);
+/// The process counts as active if a thread runs, or waits for a CPU or for the disk, at each of two looks.
+pub(super) async fn examine(pid: Pid) -> Process {
+    let was_active = look(pid);
     tokio::time::sleep(INTERVAL).await;
-    was_runnable && look(pid)
+    let stat = fs::read_to_string(format!("/proc/{}/stat", pid.as_raw_pid())).unwrap_or_default();
+    Process {
+        is_active: was_active && look(pid),
+        page_reads: field(&stat, MAJOR_FAULTS)
+            .and_then(|count| count.parse().ok())
+            .unwrap_or(0),
+    }
+}
+
+/// A field of a `stat` file, counted from the end of the name, which is in parentheses.
+fn field(stat: &str, index: usize) -> Option<&str> {
+    stat.rsplit_once(") ")?.1.split(' ').nth(index)
 }
 
 fn look(pid: Pid) -> bool {
@@ -21,8 +36,7 @@ fn look(pid: Pid) -> bool {
         .flatten()
         .flatten();
     let mut stats = threads.filter_map(|thread| fs::read_to_string(thread.path().join("stat")).ok());
-    // The state follows the name, which is in parentheses.
-    stats.any(|stat| stat.rsplit_once(") ").is_some_and(|(_, rest)| rest.starts_with('R')))
+    stats.any(|stat| matches!(field(&stat, STATE), Some("R" | "D")))
 }
 
 #[cfg(all(test, target_os = "linux"))]
@@ -41,9 +55,9 @@ mod tests {
         let mut child = command.kill_on_drop(true).spawn().unwrap();
         child.stdout.take().unwrap().read_u8().await.unwrap();
         let pid = Pid::from_raw(child.id().unwrap().cast_signed()).unwrap();
-        assert!(is_runnable(pid).await);
+        assert!(examine(pid).await.is_active);
         kill_process(pid, Signal::STOP).unwrap();
         waitpid(Some(pid), WaitOptions::UNTRACED).unwrap();
-        assert!(!is_runnable(pid).await);
+        assert!(!examine(pid).await.is_active);
     }
 }

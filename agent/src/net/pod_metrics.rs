@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use muster_http::StatusCode;
-use muster_membership::sickness::Counters;
+use muster_membership::busy::{Counters, Work};
 
 use crate::net::address::host_of;
 use crate::net::http_get::http_get;
@@ -16,10 +16,10 @@ const BEGUN: &str = "etcd_debugging_mvcc_index_compaction_pause_duration_millise
 const FINISHED: &str = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count";
 
 /// The gauges of work during which etcd serves no reads.
-const LONG_WORK: [&str; 3] = [
-    "etcd_disk_defrag_inflight",
-    "etcd_network_snapshot_receive_inflights_total",
-    "etcd_server_snapshot_apply_in_progress_total",
+const LONG_WORK: [(&str, Work); 3] = [
+    ("etcd_disk_defrag_inflight", Work::Defragmenting),
+    ("etcd_server_snapshot_apply_in_progress_total", Work::LoadingSnapshot),
+    ("etcd_network_snapshot_receive_inflights_total", Work::ReceivingSnapshot),
 ];
 
 /// The scraped metrics of one process.
@@ -78,6 +78,19 @@ impl MetricsPage {
         }
     }
 
+    /// The number of compactions that this etcd has finished since it started.
+    pub(crate) fn finished_compactions(&self) -> u64 {
+        self.count(FINISHED, "")
+    }
+
+    /// A value that changes whenever etcd loads its database again: its start time, and the number of snapshots that it has received.
+    pub(crate) fn database_epoch(&self) -> (u64, u64) {
+        (
+            self.count("process_start_time_seconds", ""),
+            self.count("etcd_network_snapshot_receive_success", ""),
+        )
+    }
+
     /// The number of snapshots that this etcd is sending to clients and to other members.
     pub(crate) fn snapshots(&self) -> u64 {
         let streams = |name| self.count(name, r#"grpc_method="Snapshot""#);
@@ -95,7 +108,10 @@ impl MetricsPage {
         Counters {
             applied: self.count("etcd_server_proposals_applied_total", ""),
             has_leader: self.count("etcd_server_has_leader", "") > 0,
-            is_busy: LONG_WORK.iter().any(|name| self.count(name, "") > 0),
+            commits: self.count("etcd_disk_backend_commit_duration_seconds_count", ""),
+            long_work: LONG_WORK
+                .into_iter()
+                .find_map(|(gauge, work)| (self.count(gauge, "") > 0).then_some(work)),
         }
     }
 

@@ -15,7 +15,7 @@ use super::metrics::AgentMetrics;
 use super::observe::Observer;
 use super::report::Reporter;
 use super::sickness::Sickness;
-use crate::socket::server::LeaveRequest;
+use crate::socket::server::{DefragRequest, LeaveRequest};
 use crate::wording;
 
 /// The agent of one seat.
@@ -65,6 +65,9 @@ impl Agent {
     pub(super) fn decide(&mut self) -> (Decision, Time) {
         let now = self.ctx.now();
         let mut decision = decide(&self.member.observed, &self.member.memory, now);
+        if !self.observer.lasting.accepts(&decision, &mut self.member, now) {
+            decision = decide(&self.member.observed, &self.member.memory, now);
+        }
         if let Some(cure) = decision.reason.and_then(wording::cure_for) {
             let words = cure.words(self.ctx.workload.settings().installer);
             decision.why = format!("{}; {words}", decision.why);
@@ -113,6 +116,11 @@ impl Agent {
             .filter(|done| decision.drains && *done > now);
         self.ctx
             .until(drained.map_or(decision.next_check, |done| done.min(decision.next_check)))
+    }
+
+    /// Starts the defragmentation that the kubectl plugin has requested.
+    pub(super) fn defragment(&self, request: DefragRequest) {
+        self.maintenance.space.defragment_locally(request);
     }
 
     /// Registers a preStop hook that waits for a response.

@@ -1,14 +1,15 @@
-//! The immutable state that the whole sidecar shares: the configuration, the clients and the monotonic clock.
+//! What the whole sidecar shares: the configuration, the clients, the monotonic clock, and two values that tasks watch.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use muster_api::protocol::names::{CLIENT_PORT, Names};
 use muster_api::protocol::transport::PeerListener;
-use muster_membership::{Me, Seat, Time};
+use muster_membership::{Defragmentation, Me, Seat, Time};
+use tokio::sync::watch;
 
 use crate::etcd::{Etcd, PendingRequests, is_disk_full};
-use crate::kubernetes::{BirthStore, Kubernetes, PeerAddress, WorkloadReader};
+use crate::kubernetes::{BirthStore, Kubernetes, PeerAddress, WatchedRecord, WorkloadReader};
 use crate::pod::config::Config;
 use crate::socket::server::LauncherHandle;
 use crate::volume::LastGood;
@@ -26,6 +27,10 @@ pub(crate) struct Context {
     pub(crate) api: Kubernetes,
     pub(crate) workload: Arc<WorkloadReader>,
     pub(crate) birth: BirthStore,
+    /// The birth record, while its watch works.
+    pub(crate) watched_record: watch::Sender<Option<WatchedRecord>>,
+    /// The stage of the local member's long defragmentation. Its task begins and ends it, and the loop restarts etcd in between.
+    pub(crate) defragmentation: watch::Sender<Option<Defragmentation>>,
     pub(crate) etcd: Etcd,
     /// Reads from etcd whose responses may arrive in a later iteration.
     pub(crate) requests: PendingRequests,
@@ -51,6 +56,8 @@ impl Context {
             seat: Seat(config.seat()?),
             launcher,
             birth: BirthStore::new(api.clone()),
+            watched_record: watch::Sender::default(),
+            defragmentation: watch::Sender::default(),
             api,
             workload,
             requests: PendingRequests::over(&etcd),
@@ -146,6 +153,17 @@ impl Context {
             .last_exit
             .as_ref()
             .is_some_and(|exit| is_disk_full(&exit.stderr))
+    }
+
+    /// Moves the defragmentation to another stage. Returns false if it was not in the stage `from`.
+    pub(crate) fn advance_defragmentation(&self, from: Option<Defragmentation>, to: Option<Defragmentation>) -> bool {
+        self.defragmentation.send_if_modified(|stage| {
+            let is_there = *stage == from;
+            if is_there {
+                *stage = to;
+            }
+            is_there
+        })
     }
 
     /// Generates a unique initial cluster token.

@@ -18,7 +18,7 @@ use super::sickness::Sickness;
 use crate::kubernetes::{ApiClock, EventWriter, Kubernetes, Publisher, WorkloadReader, connect};
 use crate::net::request_counts::RequestCounts;
 use crate::pod::config::Config;
-use crate::socket::server::{self, AgentSocket, LauncherState, LeaveRequest};
+use crate::socket::server::{self, AgentSocket, LauncherState};
 
 /// Runs the agent until the process exits.
 ///
@@ -39,9 +39,9 @@ async fn run_loop(mut agent: Agent, mut wake_ups: WakeUps) {
         agent.maintain(now);
         agent.publish(&decision, now).await;
         agent.act(&decision, now).await;
-        if let Some(hook) = wake_ups.wait(with_jitter(agent.interval(&decision, now))).await {
-            agent.add_hook(hook);
-        }
+        wake_ups
+            .wait(with_jitter(agent.interval(&decision, now)), &mut agent)
+            .await;
         needs = decision.needs;
     }
 }
@@ -67,6 +67,7 @@ async fn start(config: Config) -> anyhow::Result<(Agent, WakeUps)> {
         http::serve_report(config.listen_address(REPORT_PORT), certificates, report.clone()).await?;
     }
     let ctx = Arc::new(Context::new(config, socket.launcher.clone(), api, workload)?);
+    tokio::spawn(ctx.api.clone().watch_record(ctx.watched_record.clone()));
     let wake_ups = WakeUps {
         launcher: ctx.launcher.watch(),
         hint: hint.clone(),
@@ -114,14 +115,15 @@ struct WakeUps {
 }
 
 impl WakeUps {
-    /// Waits for an event, for `interval` at most. Returns the request if the event is a preStop hook.
-    async fn wait(&mut self, interval: Duration) -> Option<LeaveRequest> {
+    /// Waits for an event, for `interval` at most. Passes a request from the socket to the agent.
+    async fn wait(&mut self, interval: Duration, agent: &mut Agent) {
         tokio::select! {
-            () = tokio::time::sleep(interval) => None,
-            Ok(()) = self.launcher.changed() => None,
-            Ok(()) = self.hint.changed() => None,
-            () = self.snapshot.notified() => None,
-            Some(hook) = self.socket.leaves.recv() => Some(hook),
+            () = tokio::time::sleep(interval) => {}
+            Ok(()) = self.launcher.changed() => {}
+            Ok(()) = self.hint.changed() => {}
+            () = self.snapshot.notified() => {}
+            Some(hook) = self.socket.leaves.recv() => agent.add_hook(hook),
+            Some(request) = self.socket.defrag_requests.recv() => agent.defragment(request),
         }
     }
 }

@@ -15,12 +15,17 @@
 //!      │ Leave ─────────────────────────────▶│
 //!      │◀─────────────────── LeaveProgress … │
 //!      │◀───────────────────────── LeaveDone │
+//!
+//!   `muster-launcher defrag` (likewise)
+//!      │ Defragment ────────────────────────▶│
+//!      │◀────────────────────── Defragmented │
 //! ```
 //!
 //! Both sides come from the same image, because the agent container copies the launcher to the pod's shared directory
 //! before the etcd container starts. So messages need not be compatible across releases. The versions differ only if
 //! the image of a running pod is changed. Unknown message types and keys are then ignored until the pod is replaced.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -33,8 +38,8 @@ use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 /// Path of the agent's socket.
 pub(crate) const SOCKET: &str = "/run/muster/agent.sock";
 
-/// The path on the launcher's port that says whether etcd uses a CPU or waits for one, as a JSON boolean.
-pub(crate) const RUNNABLE_PATH: &str = "/runnable";
+/// The path on the launcher's port with the fields of etcd's [`Process`](muster_membership::busy::Process), as a JSON array.
+pub(crate) const PROCESS_PATH: &str = "/process";
 
 /// The interval between the agent's heartbeats to a waiting hook.
 pub(crate) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
@@ -138,6 +143,8 @@ pub(crate) enum ToAgent {
     Exited(Exit),
     /// The hook's leave request, which is the only message that it sends.
     Leave {},
+    /// The request to defragment the local member, after letting its clients go.
+    Defragment {},
 }
 
 /// An order to start etcd.
@@ -156,6 +163,9 @@ pub(crate) struct StartOrder {
     /// If set, the data directory is first restored from a snapshot.
     #[serde(default)]
     pub(crate) restore: Option<RestoreOrder>,
+    /// The addresses at which the launcher turns etcd's clients away until the drain ends. etcd needs `--socket-reuse-port`.
+    #[serde(default)]
+    pub(crate) closed: Vec<SocketAddr>,
 }
 
 #[cfg(test)]
@@ -169,6 +179,7 @@ impl StartOrder {
             log_within: None,
             learner_places: 1,
             restore: None,
+            closed: Vec::new(),
         }
     }
 }
@@ -209,6 +220,18 @@ pub(crate) enum Preparer {
     },
 }
 
+/// How the launcher stops an etcd that is to start again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum StopManner {
+    /// With SIGKILL.
+    AtOnce,
+    /// With SIGTERM, and with SIGKILL once it has finished its requests.
+    AfterRequests,
+    /// With SIGTERM alone, because its disk hangs.
+    Unhurried,
+}
+
 /// Messages from the agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase", tag = "type")]
@@ -223,12 +246,8 @@ pub(crate) enum FromAgent {
     End,
     /// Fail the readiness probe until etcd reports ready again.
     Withdraw,
-    /// Stop the etcd of this plan because it cannot serve, and then request a plan.
-    Restart {
-        plan: u64,
-        /// If false, etcd is killed at once.
-        disk_hangs: bool,
-    },
+    /// Stop the etcd of this plan, and then request a plan.
+    Restart { plan: u64, manner: StopManner },
     /// Start or stop failing the readiness probe.
     Drain { drain: bool },
     /// The member is about to be removed, which makes etcd exit with 0. The container must keep running.
@@ -240,6 +259,10 @@ pub(crate) enum FromAgent {
         /// What the agent is waiting for.
         why: String,
     },
+    /// The pod's grace period lasts this long from the hook's start.
+    LeaveGrace { period: Duration },
+    /// The requested defragmentation is over.
+    Defragmented { error: Option<String> },
     /// The hook can exit.
     LeaveDone {
         /// True if the member left the cluster.

@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use tokio::net::unix::OwnedWriteHalf;
 use tokio::net::{UnixListener, UnixStream};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::protocol::{
     self, Activity, Exit, FromAgent, HEARTBEAT_INTERVAL, LaunchId, Lines, Lock, PrepareOrder, Preparer, StartOrder,
-    ToAgent,
+    StopManner, ToAgent,
 };
 
 /// The launcher's last reported state. It is kept while the launcher is disconnected.
@@ -73,7 +73,19 @@ pub(crate) struct AgentSocket {
     pub(crate) launcher: LauncherHandle,
     /// Leave requests from preStop hooks.
     pub(crate) leaves: mpsc::UnboundedReceiver<LeaveRequest>,
+    /// Requests from `muster-launcher defrag`.
+    pub(crate) defrag_requests: mpsc::UnboundedReceiver<DefragRequest>,
     accepting: AbortHandle,
+}
+
+/// A request to defragment the local member, as the channel for its result.
+pub(crate) type DefragRequest = oneshot::Sender<anyhow::Result<()>>;
+
+/// The sending ends of the [`AgentSocket`]'s channels.
+#[derive(Clone)]
+struct Inboxes {
+    leave: mpsc::UnboundedSender<LeaveRequest>,
+    defrag: mpsc::UnboundedSender<DefragRequest>,
 }
 
 impl Drop for AgentSocket {
@@ -105,10 +117,12 @@ pub(crate) fn listen(path: &Path) -> io::Result<AgentSocket> {
         link: Mutex::new(None),
     });
     let (leave, leaves) = mpsc::unbounded_channel();
-    let accepting = tokio::spawn(accept(listener, shared.clone(), leave)).abort_handle();
+    let (defrag, defrag_requests) = mpsc::unbounded_channel();
+    let accepting = tokio::spawn(accept(listener, shared.clone(), Inboxes { leave, defrag })).abort_handle();
     Ok(AgentSocket {
         launcher: LauncherHandle { shared },
         leaves,
+        defrag_requests,
         accepting,
     })
 }
@@ -154,9 +168,9 @@ impl LauncherHandle {
         self.shared.send(FromAgent::Withdraw)
     }
 
-    /// Stops the etcd of this plan, which cannot serve. The launcher then requests a plan.
-    pub(crate) fn send_restart(&self, plan: u64, disk_hangs: bool) -> Result<(), NotConnected> {
-        self.shared.send(FromAgent::Restart { plan, disk_hangs })
+    /// Stops the etcd of this plan. The launcher then requests a plan.
+    pub(crate) fn send_restart(&self, plan: u64, manner: StopManner) -> Result<(), NotConnected> {
+        self.shared.send(FromAgent::Restart { plan, manner })
     }
 
     /// Notifies the launcher that etcd is about to exit because its member is being removed.
@@ -206,13 +220,13 @@ fn remove_stale(path: &Path) -> io::Result<()> {
     }
 }
 
-async fn accept(listener: UnixListener, shared: Arc<Shared>, leave: mpsc::UnboundedSender<LeaveRequest>) {
+async fn accept(listener: UnixListener, shared: Arc<Shared>, inboxes: Inboxes) {
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
             accepted = listener.accept() => match accepted {
                 Ok((stream, _)) => {
-                    connections.spawn(serve(stream, shared.clone(), leave.clone()));
+                    connections.spawn(serve(stream, shared.clone(), inboxes.clone()));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection on the agent's socket");
@@ -224,12 +238,13 @@ async fn accept(listener: UnixListener, shared: Arc<Shared>, leave: mpsc::Unboun
     }
 }
 
-async fn serve(stream: UnixStream, shared: Arc<Shared>, leave: mpsc::UnboundedSender<LeaveRequest>) {
+async fn serve(stream: UnixStream, shared: Arc<Shared>, inboxes: Inboxes) {
     let (from, to) = stream.into_split();
     let mut lines = Lines::new(from);
     match lines.next().await {
         Some(hello @ ToAgent::Hello { .. }) => serve_launcher(hello, lines, to, &shared).await,
-        Some(ToAgent::Leave {}) => serve_leave(lines, to, &leave).await,
+        Some(ToAgent::Leave {}) => serve_leave(lines, to, &inboxes.leave).await,
+        Some(ToAgent::Defragment {}) => serve_defrag(to, &inboxes.defrag).await,
         _ => {}
     }
 }
@@ -309,7 +324,7 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
             state.exits += 1;
         }
         ToAgent::Prepared { preparer } => state.preparer = Some(preparer),
-        ToAgent::Leave {} => {}
+        ToAgent::Leave {} | ToAgent::Defragment {} => {}
     }
 }
 
@@ -323,6 +338,11 @@ impl LeaveRequest {
     /// Reports to the hook what the agent is waiting for.
     pub(crate) fn progress(&self, why: impl Into<String>) {
         _ = self.replies.send(FromAgent::LeaveProgress { why: why.into() });
+    }
+
+    /// Tells the hook how long the pod's grace period lasts from the hook's start.
+    pub(crate) fn grace(&self, period: Duration) {
+        _ = self.replies.send(FromAgent::LeaveGrace { period });
     }
 
     /// Releases the hook, once no remaining step needs a running etcd.
@@ -339,6 +359,15 @@ impl LeaveRequest {
     #[cfg(test)]
     pub(crate) async fn gone(&self) {
         self.replies.closed().await;
+    }
+}
+
+async fn serve_defrag(mut to: OwnedWriteHalf, requests: &mpsc::UnboundedSender<DefragRequest>) {
+    let (request, result) = oneshot::channel();
+    _ = requests.send(request);
+    if let Ok(result) = result.await {
+        let error = result.err().map(|error| format!("{error:#}"));
+        _ = protocol::send(&mut to, &FromAgent::Defragmented { error }).await;
     }
 }
 

@@ -23,3 +23,11 @@ pub(crate) fn copies(data_dir: &Path) -> Copies {
     copies.sort();
     copies
 }
+
+/// The total size of the copies; `None` if there is none.
+pub(crate) fn copy_bytes(data_dir: &Path) -> Option<u64> {
+    copies(data_dir)
+        .into_iter()
+        .map(|(_, bytes, _)| bytes)
+        .reduce(u64::saturating_add)
+}

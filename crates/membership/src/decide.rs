@@ -4,10 +4,10 @@ use muster_reasons::Reason;
 
 use crate::backoff;
 use crate::recovery::rollback;
-use crate::running::{self, leave, refused_removals, replacement};
+use crate::running::{self, defragmentation, leave, refused_removals, replacement};
 use crate::starting::{self, bootstrap_claim, failed_starts};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONNECT};
-use crate::types::{Action, Decision, Draft, Launcher, Memory, Need, Observed, Phase, Time};
+use crate::types::{Action, Decision, Defragmentation, Draft, Launcher, Memory, Need, Observed, Phase, Time};
 
 /// Decides what this seat's agent does next.
 ///
@@ -19,11 +19,7 @@ use crate::types::{Action, Decision, Draft, Launcher, Memory, Need, Observed, Ph
 #[must_use]
 pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     let mut memory = memory.clone();
-    if observed.hook_waits {
-        memory.hook_since.get_or_insert(now);
-    } else {
-        (memory.hook_since, memory.turn) = (None, None);
-    }
+    note_hook(observed, &mut memory, now);
     // Only a leader adds entries, so the quorum returned just as etcd was stopped for a recovery.
     memory.ended_for_successor &= !observed.disk.late_entries;
     // An unreadable volume only prevents etcd from starting. A running etcd continues, and a pod without etcd may
@@ -66,6 +62,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
             }
         }
     };
+    defragmentation::report(&mut draft, observed);
     rollback::beside(&mut draft, observed, &mut memory, now);
     replacement::forget_if_unchecked(&draft, &mut memory);
     failed_starts::report(&mut draft, observed, now);
@@ -73,7 +70,20 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     backoff::pace(&mut draft, observed, &mut memory, now);
     refused_removals::replace_leader(&mut draft, observed, &mut memory, now);
     leave::forget_ended_drain(&draft, &mut memory);
+    defragmentation::forget_interrupted_turn(&draft, observed, &mut memory);
     draft.decision(memory, now)
+}
+
+/// Starts or stops the hook's timer. A turn belongs to the hook or to the defragmentation that sought it, and ends with that.
+fn note_hook(observed: &Observed, memory: &mut Memory, now: Time) {
+    let hook_changed = observed.hook_waits != memory.hook_since.is_some();
+    let seeks_turn = observed.hook_waits || observed.defragmentation == Some(Defragmentation::Requested);
+    if hook_changed {
+        memory.hook_since = observed.hook_waits.then_some(now);
+    }
+    if hook_changed || !seeks_turn {
+        memory.turn = None;
+    }
 }
 
 fn wait_for_container(why: &str) -> Draft {

@@ -33,6 +33,7 @@
 //!           │                                  ├─ resume                    a WAL
 //!           │                                  └─ adoption, migration       data or members of another cluster
 //!           ├─ running/   etcd is running ─────┬─ leave, turn               the seat is unwanted, or its pod terminates
+//!           │                                  ├─ defragmentation           the member restarts without clients
 //!           │                                  ├─ promote, learner_restart  the member is a learner
 //!           │                                  ├─ address                   its peer URL must change
 //!           │                                  ├─ housekeeping, replacement, retirement,
@@ -40,6 +41,7 @@
 //!           │                                  └─ outage                    there is no leader
 //!           └─ recovery/  a new cluster replaces the old one: after quorum loss, or in a rollback
 //!   quorum, transferee, rejoin, backoff, advice, timing    shared by these
+//!   busy          whether an etcd that does not serve makes progress
 //!   sickness/     the restart of a member that cannot serve beside a quorum, which the agent asks for apart from `decide`
 //!   leader_change the raft messages of an assisted leader change, which the agent asks for step by step
 //! ```
@@ -70,6 +72,7 @@
 
 mod advice;
 mod backoff;
+pub mod busy;
 mod decide;
 pub mod leader_change;
 pub mod quorum;

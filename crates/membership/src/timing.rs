@@ -50,8 +50,6 @@ pub const TIME_TO_HAND_OVER: Duration = Duration::from_secs(3);
 pub const TIME_TO_STOP: Duration = Duration::from_secs(15);
 /// A terminating voter does not wait for a pod that had been unready for this long when the hook began.
 pub const LONG_ABSENCE: Duration = Duration::from_secs(60);
-/// How long a terminating leader waits for an unready follower that the quorum does not need.
-pub const TIME_TO_RESTART: Duration = Duration::from_secs(30);
 /// How long a terminating voter waits for Kubernetes to create another seat's pod.
 pub const TIME_TO_RECREATE: Duration = Duration::from_secs(10);
 /// With several learner slots: how long a seat waits for a lower seat that has a pod to be added first.
@@ -86,7 +84,7 @@ pub const LONGEST_JOIN_PAUSE: Duration = Duration::from_secs(5);
 
 /// The longest gap between two checks of other members after which their timers keep running.
 pub const NOTES_LIFETIME: Duration = Duration::from_secs(10);
-/// How long the lack of a leader may be an ordinary election.
+/// How long the lack of a leader may be an ordinary election, with etcd's default election timeout.
 pub const ELECTION_TIME: Duration = Duration::from_secs(5);
 /// The time without a leader after which etcd has applied all that it ever will, and has flushed it to its database.
 pub const TIME_TO_APPLY: Duration = Duration::from_secs(10);
@@ -125,7 +123,18 @@ pub(crate) const TIME_TO_PASS_LOAD: Duration = Duration::from_secs(15);
 pub(crate) const FIRST_RESTART_PAUSE: Duration = Duration::from_secs(30);
 /// The upper limit of that backoff, and the time without a restart after which it starts over.
 pub(crate) const LONGEST_RESTART_PAUSE: Duration = Duration::from_secs(600);
-/// How long a proof that the other voters serve counts for a seat's message. For a restart, it must be fresh.
-pub const PROOF_LIFETIME: Duration = Duration::from_secs(30);
-/// How long a write to the volume may be pending before the disk is reported, if etcd still serves.
+/// How long a proof that the other voters serve counts for a seat's message: as long as the trouble had lasted, within these
+/// bounds. For a restart, it must be fresh.
+pub(crate) const SHORTEST_PROOF_LIFETIME: Duration = Duration::from_secs(30);
+pub(crate) const LONGEST_PROOF_LIFETIME: Duration = Duration::from_secs(120);
+/// How long a disk may pause, as for a volume snapshot, before its member is restarted, or is reported although it serves.
 pub(crate) const TIME_TO_STALL: Duration = Duration::from_secs(10);
+
+/// What a raised election timeout adds to the thresholds for an outage and for a sick member. etcd's own request timeout grows
+/// by the same amount (`ReqTimeout` in `server/config/config.go`).
+#[must_use]
+pub fn election_slack(election_timeout: Duration) -> Duration {
+    election_timeout
+        .saturating_sub(Duration::from_secs(1))
+        .saturating_mul(2)
+}

@@ -90,7 +90,7 @@ reasons! {
     CARotated: OperatorEvent, "A CA rotation is complete: only the new CA is trusted.";
     CARotationHeld: Condition OperatorEvent, "A CA rotation is on hold because spec.tls.holdRotation is set.";
     CannotServe: Seat, "etcd is running but completes no linearizable read. The message says whether the other voters serve.";
-    CatchingUp: Seat, "The learner is replicating the log and has not caught up with the leader yet.";
+    CatchingUp: Seat, "The member is receiving the log or a snapshot, and has not caught up with the leader yet.";
     CertificateUnusable: Condition OperatorEvent, "A certificate that you or cert-manager provide is missing or invalid.";
     CertificatesExpiring: Condition OperatorEvent, "Certificates were not renewed on time and will expire soon.";
     CertificatesLost: Condition OperatorEvent, "A certificate is missing or has expired, and no CA that the pods trust can issue a new one.";
@@ -107,6 +107,7 @@ reasons! {
     DataSetAside: AgentEvent, "Data that etcd must not start from again was set aside.";
     DatabaseFull: Condition OperatorEvent, "The database has reached its space quota, and etcd rejects writes.";
     DatabaseNearlyFull: Condition OperatorEvent, "Less than 20% of the database's space quota is left.";
+    Defragmenting: Seat Condition, "A member is being defragmented, and serves no clients meanwhile.";
     DiskStalled: Seat, "The disk hangs: a small write to the volume does not complete.";
     Downgrading: Seat, "An etcd downgrade is in progress; no member can join until it finishes.";
     EtcdDoesNotStart: Seat Condition, "etcd repeatedly exits in the same way before it serves requests.";

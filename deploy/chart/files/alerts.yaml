@@ -278,6 +278,7 @@ groups:
       failure_mode: The database is near its quota
       runbook: docs/troubleshooting/failure-modes.md#the-database-is-near-its-quota
 
+  # Far from the quota, the agents leave a large file as it is, because etcd reuses its free pages.
   - alert: etcdDatabaseHighFragmentationRatio
     expr: |
       max by (namespace, cluster, pod) (
@@ -286,6 +287,9 @@ groups:
         < 0.5
         and
         last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job="muster-etcd"}[5m]) > 100 * 1024 * 1024
+        and
+        last_over_time(etcd_mvcc_db_total_size_in_bytes{job="muster-etcd"}[5m])
+        > last_over_time(etcd_server_quota_backend_bytes{job="muster-etcd"}[5m]) / 2
       )
     for: 10m
     labels:

@@ -297,19 +297,19 @@ spec:
       object.metadata.labels['etcd.etcd.io/cluster'] + '-8'])) || (it.apiGroups == ['discovery.k8s.io'] &&
       it.resources == ['endpointslices'] && it.verbs.all(verb, verb in ['get', 'list', 'watch']))
       || (it.apiGroups == [''] && it.resources == ['configmaps'] && it.verbs.all(verb,
-      verb in ['get', 'create', 'update', 'patch']) && has(it.resourceNames) &&
+      verb in ['get', 'list', 'watch', 'create', 'update', 'patch']) &&
+      has(it.resourceNames) && it.resourceNames.size() > 0 && it.resourceNames.all(name, name in
+      [object.metadata.labels['etcd.etcd.io/cluster'] + '-birth'])) || (it.apiGroups ==
+      ['events.k8s.io'] && it.resources == ['events'] && it.verbs.all(verb, verb in
+      ['create'])) || (it.apiGroups == ['etcd.etcd.io'] && it.resources == ['etcdclusters']
+      && it.verbs.all(verb, verb in ['get']) && has(it.resourceNames) &&
       it.resourceNames.size() > 0 && it.resourceNames.all(name, name in
-      [object.metadata.labels['etcd.etcd.io/cluster'] + '-birth'])) || (it.apiGroups == ['events.k8s.io'] &&
-      it.resources == ['events'] && it.verbs.all(verb, verb in ['create'])) ||
-      (it.apiGroups == ['etcd.etcd.io'] && it.resources == ['etcdclusters'] &&
-      it.verbs.all(verb, verb in ['get']) && has(it.resourceNames) && it.resourceNames.size() > 0 &&
-      it.resourceNames.all(name, name in
       [object.metadata.labels['etcd.etcd.io/cluster']])) || (it.apiGroups == ['etcd.etcd.io'] && it.resources ==
-      ['etcdclusters/status'] && it.verbs.all(verb, verb in ['patch']) && has(it.resourceNames) &&
-      it.resourceNames.size() > 0 && it.resourceNames.all(name, name in
-      [object.metadata.labels['etcd.etcd.io/cluster']])) || (it.apiGroups == [''] && it.resources ==
-      ['secrets'] && it.verbs.all(verb, verb in ['get']) && has(it.resourceNames) &&
-      it.resourceNames.size() > 0 && it.resourceNames.all(name, name in
+      ['etcdclusters/status'] && it.verbs.all(verb, verb in ['patch']) &&
+      has(it.resourceNames) && it.resourceNames.size() > 0 && it.resourceNames.all(name, name in
+      [object.metadata.labels['etcd.etcd.io/cluster']])) || (it.apiGroups == [''] &&
+      it.resources == ['secrets'] && it.verbs.all(verb, verb in ['get']) &&
+      has(it.resourceNames) && it.resourceNames.size() > 0 && it.resourceNames.all(name, name in
       [object.metadata.labels['etcd.etcd.io/cluster'] + '-etcd-users']))))
     message: >-
       the operator may write only agent Roles, named <cluster>-agent, with the

@@ -814,6 +814,8 @@ role:
     - configmaps
     verbs:
     - get
+    - list
+    - watch
     - create
     - update
     - patch

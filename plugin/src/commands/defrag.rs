@@ -1,12 +1,13 @@
 //! `defrag`: defragments the members one at a time, which returns free database space to the file system.
 //!
 //! A member serves no requests during its defragmentation. The cluster must therefore be healthy before each one, and
-//! the leader goes last, after a leadership transfer.
+//! the leader goes last, after a leadership transfer. A large database is left to its agent, which first lets the clients go.
 
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
+use muster_api::crd::defragmentation::moves_clients_first;
 use muster_api::crd::status::Role;
 use muster_api::values::version::defragmentation_defect;
 use muster_membership::MemberId;
@@ -17,7 +18,7 @@ use crate::alarm::{NOSPACE, raised};
 use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look};
 use crate::output::tell;
-use crate::pod::etcdctl;
+use crate::pod::{defragment_without_clients, etcdctl};
 use crate::text::{UNKNOWN, bytes};
 use crate::view::detail::ClusterDetail;
 use crate::view::seat::SeatLine;
@@ -33,8 +34,9 @@ const MOST_LAG: u64 = 1_000;
 
 /// Defragment all members, one at a time, the leader last
 ///
-/// A member serves no requests during its defragmentation, so a single-member cluster is unavailable for that time. The
-/// command refuses to run while a member is down, joining or lagging, unless the database is full: then a quorum is enough.
+/// A member serves no requests during its defragmentation. With three or more members and over 128 MiB in use, it first moves
+/// its clients to the others by restarting etcd. A single-member cluster is unavailable meanwhile.
+/// The command refuses to run while a member is down, joining or lagging, unless the database is full: then a quorum is enough.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -77,8 +79,9 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
         .collect();
     while !left.is_empty() {
         let stopped = |left: &[String]| format!("stopped before defragmenting {}", left.join(", "));
-        let seat = next(kubernetes, &look, &left).await.with_context(|| stopped(&left))?;
-        defragment(kubernetes, &seat).await.with_context(|| stopped(&left))?;
+        let seat = defragment_next(kubernetes, &look, &left, only.is_some())
+            .await
+            .with_context(|| stopped(&left))?;
         left.retain(|other| *other != seat);
         look = whole_again(kubernetes, name, check)
             .await
@@ -104,27 +107,40 @@ fn quorum_if_full(look: &ClusterLook) -> Option<Vec<String>> {
     (is_full && !rolls_back && 2 * ready.len() > voters).then_some(ready)
 }
 
-/// Picks the next member to defragment. The leader goes last, after a leadership transfer.
-async fn next(kubernetes: &ApiAccess, look: &ClusterLook, left: &[String]) -> Result<String> {
+/// Defragments one of the members that are `left`, and returns its name. The leader goes last, after a leadership transfer.
+async fn defragment_next(kubernetes: &ApiAccess, look: &ClusterLook, left: &[String], is_full: bool) -> Result<String> {
     let leads = &leader(look)?.name;
-    if let Some(follower) = left.iter().find(|seat| *seat != leads) {
-        return Ok(follower.clone());
+    let seat = left.iter().find(|seat| *seat != leads).unwrap_or(leads);
+    let before = crate::etcd::figures(kubernetes, seat).await?;
+    let mut is_done = false;
+    if moves_clients_first(look.detail.seats.len(), before.database_bytes_in_use, is_full) {
+        tell(&format!(
+            "{seat}: moving its clients to the other members, and defragmenting"
+        ));
+        is_done = defragment_without_clients(kubernetes, seat).await?;
+        if !is_done {
+            tell(&format!(
+                "{seat}: its agent is too old to move the clients, so they have to wait"
+            ));
+        }
     }
-    if let Some(successor) = successor(&look.detail) {
-        tell(&format!("Transferring leadership from {leads} to {successor}"));
-        hand_on(kubernetes, look, &successor).await?;
+    if !is_done {
+        if seat == leads
+            && let Some(successor) = successor(&look.detail)
+        {
+            tell(&format!("Transferring leadership from {leads} to {successor}"));
+            hand_on(kubernetes, look, &successor).await?;
+        }
+        etcdctl(kubernetes, seat, &["defrag", TIMEOUT], DEFRAGMENTATION).await?;
     }
-    Ok(leads.clone())
-}
-
-async fn defragment(kubernetes: &ApiAccess, seat: &str) -> Result<()> {
-    let before = crate::etcd::figures(kubernetes, seat).await?.database_bytes;
-    etcdctl(kubernetes, seat, &["defrag", TIMEOUT], DEFRAGMENTATION).await?;
     // The defragmentation has succeeded even if the new size cannot be read.
     let after = crate::etcd::figures(kubernetes, seat).await;
     let after = after.map_or_else(|_| UNKNOWN.to_owned(), |figures| bytes(figures.database_bytes));
-    tell(&format!("{seat}: defragmented from {} to {after}", bytes(before)));
-    Ok(())
+    tell(&format!(
+        "{seat}: defragmented from {} to {after}",
+        bytes(before.database_bytes)
+    ));
+    Ok(seat.clone())
 }
 
 /// The seat whose member should take over from the leader.

@@ -27,6 +27,7 @@ const WITHOUT_MODE: &[Reason] = &[
     R::ChangingPeerUrl,
     R::ClusterNotRunning,
     R::Creating,
+    R::Defragmenting,
     R::EtcdStarting,
     R::EvenSize,
     R::Formed,

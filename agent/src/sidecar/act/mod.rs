@@ -8,6 +8,7 @@ mod snapshot_upload;
 mod start;
 mod token_key;
 mod volume;
+mod without_clients;
 mod workarounds;
 
 use std::sync::Arc;
@@ -155,6 +156,7 @@ impl Executor {
                 self.restart_learner(member).await;
                 Ok(())
             }
+            Action::RestartWithoutClients => self.restart_without_clients(),
             Action::End => self.stop_etcd(member).await,
             Action::Remove { member: id } => self.remove(member, *id).await,
             Action::MoveLeader { to } => self.move_leader(member, *to).await,

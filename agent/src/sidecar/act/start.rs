@@ -81,14 +81,17 @@ impl Executor {
             stalled: false,
         });
         let log_within = joins.then_some(WAL_CREATION_TIMEOUT);
-        Ok(self.ctx.launcher.send_start(StartOrder {
+        let mut order = StartOrder {
             plan: self.next_plan,
             args,
             data_dir,
             log_within,
             learner_places,
             restore,
-        })?)
+            closed: Vec::new(),
+        };
+        self.close_ports_if_due(&mut order);
+        Ok(self.ctx.launcher.send_start(order)?)
     }
 
     /// Records on the volume which cluster this seat bootstraps, and from what.

@@ -10,8 +10,11 @@ pub(crate) mod voters;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
+use muster_api::values::flags::limits::ELECTION_TIMEOUT;
 use muster_api::values::version::MinorVersion;
+use muster_membership::timing::election_slack;
 use muster_membership::{AgentReport, EtcdStatus, Identity, Memory, Observed, Reading, Seat, Time, Workload};
 
 use self::connections::FailedConnections;
@@ -84,9 +87,13 @@ impl MemberView<'_> {
 impl LocalMember {
     /// Creates the state before the first observation.
     pub(crate) fn new(ctx: &Arc<Context>) -> Self {
+        let election_timeout = Duration::from_millis(ELECTION_TIMEOUT.of(&ctx.settings().options));
         Self {
             ctx: ctx.clone(),
-            observed: Observed::nothing_yet(ctx.me(), ctx.new_token()),
+            observed: Observed {
+                election_slack: election_slack(election_timeout),
+                ..Observed::nothing_yet(ctx.me(), ctx.new_token())
+            },
             memory: Memory::default(),
             volume: None,
             release: EtcdVersion::default(),

@@ -1,4 +1,4 @@
-//! Reads what decides a terminating voter's turn: the pods, and which members have reached each other.
+//! Reads what decides a voter's turn to stop: the pods, and which members have reached each other.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -8,7 +8,7 @@ use futures::future::join_all;
 use k8s_openapi::jiff::Timestamp;
 use muster_http::StatusCode;
 use muster_membership::timing::{FRESHNESS, REST_INTERVAL, TIME_TO_STOP};
-use muster_membership::{Absence, Deletion, Launcher, Seat, Stop, Time, Turn, Wanted, Workload};
+use muster_membership::{Absence, Defragmentation, Deletion, Launcher, Seat, Stop, Time, Turn, Wanted, Workload};
 use tokio::time::timeout;
 
 use super::peers::ask_agent;
@@ -37,7 +37,6 @@ impl Observer {
             *deletion = Some(Deletion {
                 grace_ends: now.after(TIME_TO_STOP + 2 * FRESHNESS),
                 absences: BTreeMap::new(),
-                links: BTreeMap::new(),
             });
         }
         if let Some(known) = deletion
@@ -45,12 +44,18 @@ impl Observer {
         {
             *deletion = None;
         }
+        if let Some(known) = deletion {
+            let period = known.grace_ends.since(member.memory.hook_since.unwrap_or(now));
+            member.hooks.iter().for_each(|hook| hook.grace(period));
+        }
         self.pods_read_at = Some(self.ctx.now());
     }
 
     /// Reads the links of the local etcd, and of each other that may remain.
     pub(super) async fn observe_links(&self, member: &mut LocalMember) {
-        let (Some(deletion), Some((_, addresses))) = (&mut member.observed.deletion, &member.addresses) else {
+        let observed = &member.observed;
+        let seeks_turn = observed.deletion.is_some() || observed.defragmentation == Some(Defragmentation::Requested);
+        let (true, Some((_, addresses))) = (seeks_turn, &member.addresses) else {
             return;
         };
         let now = self.ctx.now();
@@ -60,7 +65,7 @@ impl Observer {
         let own = PeerLinks::read().map(|links| (self.ctx.seat, links.reached));
         let seats = |reached: BTreeSet<IpAddr>| reached.iter().filter_map(|ip| self.seats.get(ip)).copied().collect();
         let links = join_all(reads).await.into_iter().flatten().chain(own);
-        deletion.links = links.map(|(seat, reached)| (seat, seats(reached))).collect();
+        member.observed.links = links.map(|(seat, reached)| (seat, seats(reached))).collect();
     }
 
     /// `None` if that agent cannot tell, like those of earlier releases. A failed request shows no links.
@@ -84,7 +89,8 @@ impl Observer {
 /// The wanted seats, if the core may have a turn to decide.
 fn seeks_turn(member: &LocalMember, ctx: &Context) -> Option<Wanted> {
     let observed = &member.observed;
-    let is_decided = member.memory.turn.and_then(Turn::decided_at).is_some();
+    // A turn from before the hook was a defragmentation's.
+    let is_decided = member.memory.hook_since.is_some() && member.memory.turn.and_then(Turn::decided_at).is_some();
     let wanted = match observed.hint {
         Some(Workload::Wants(wanted)) => wanted,
         // An agent that has just restarted does not know the size yet.

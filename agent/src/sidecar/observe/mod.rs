@@ -7,6 +7,7 @@ mod deletion;
 mod elsewhere;
 mod etcd;
 mod failed_starts;
+mod lasting;
 mod launcher;
 mod new_learner;
 mod old_limits;
@@ -27,6 +28,8 @@ use muster_membership::{MemberId, MemberList, Need, Observed, Reading, Seat, Tim
 use tokio::sync::watch;
 
 use self::failed_starts::reset_failed_starts;
+pub(super) use self::lasting::LASTING;
+use self::lasting::LastingWait;
 use self::old_limits::OldLimits;
 use self::old_users::OldUsers;
 pub(super) use self::peers::{read_report, report_port};
@@ -85,6 +88,7 @@ pub(crate) struct Observer {
     /// The agents' access to that cluster.
     old_users: OldUsers,
     rollback: RollbackObserver,
+    pub(super) lasting: LastingWait,
 }
 
 impl Observer {
@@ -103,6 +107,7 @@ impl Observer {
             old_limits: OldLimits::default(),
             old_users: OldUsers::default(),
             rollback: RollbackObserver::default(),
+            lasting: LastingWait::default(),
         }
     }
 
@@ -112,6 +117,7 @@ impl Observer {
         self.observe_volume(member);
         member.hooks.retain(|hook| !hook.is_gone());
         member.observed.hook_waits = !member.hooks.is_empty();
+        member.observed.defragmentation = *self.ctx.defragmentation.borrow();
         self.observe_launcher(member);
         self.observe_late_entries(member);
         // Two changes between polls can cancel out, so comparing values is not enough.
@@ -161,8 +167,13 @@ impl Observer {
             .addresses
             .as_ref()
             .is_none_or(|(read, _)| at.since(*read) > FRESHNESS);
+        let mut needs = needs.clone();
+        if list && stale {
+            needs.insert(Need::Peers);
+        }
+        let needs = self.lasting.renew(&self.ctx, member, needs, at);
         let wants = |need| needs.contains(&need);
-        let addresses = wants(Need::Peers) || (list && stale);
+        let addresses = wants(Need::Peers);
         // Only the birth record has the addresses of external members.
         let birth = wants(Need::Birth) || (addresses && member.observed.birth.seen.is_none());
         let (workload, birth, status, published, slices) = tokio::join!(

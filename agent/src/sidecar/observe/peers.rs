@@ -105,6 +105,7 @@ impl Observer {
             foreign_revision: report.adoptable_revision,
             uptime_seconds: report.uptime_seconds,
             slow_disk: report.disk.is_some_and(|disk| disk.slow),
+            busy: report.busy,
             stop: match (report.terminating, report.awaits_turn) {
                 (_, true) => Stop::AwaitsTurn,
                 (true, false) => Stop::Imminent,
@@ -358,6 +359,9 @@ mod tests {
             uptime_seconds: None,
             settled_voters: Vec::new(),
             defragmentation: String::new(),
+            defragmentation_order: None,
+            defragmentation_result: None,
+            busy: false,
             data_hashes: Vec::new(),
             disk: None,
             room: None,

@@ -18,8 +18,8 @@ use muster_api::values::version::MinorVersion;
 use muster_membership::Action;
 use muster_membership::sickness::Finding;
 use muster_membership::{
-    ClusterId, Decision, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase, Reason, Time, Turn,
-    Workload, timing,
+    ClusterId, Decision, Defragmentation, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase,
+    Reason, Time, Turn, Workload, timing,
 };
 use tokio::sync::watch;
 
@@ -122,6 +122,9 @@ impl Reporter {
             list,
             quorum: match (&finding, quorum(member, now)) {
                 (Some(Finding::DiskStalled), _) => Quorum::Lost,
+                // etcd cannot report its leader while it loads that leader's snapshot.
+                (Some(Finding::Busy(_)), Quorum::Lost) => Quorum::Unknown,
+                (Some(Finding::Busy(_)), seen) => seen,
                 // A stuck etcd remembers its last leader, which may be itself.
                 (Some(_), Quorum::Ok) => Quorum::Unknown,
                 (_, seen) => seen,
@@ -164,7 +167,7 @@ impl Reporter {
             .message(member, &self.ctx.config.data_dir(), decision, now);
         match decision.reason {
             Some(Reason::ApiServerSilent) => format!("{why} (API server: {})", self.ctx.config.api_address()),
-            Some(Reason::Serving | Reason::DiskStalled) => why,
+            Some(Reason::Serving | Reason::DiskStalled | Reason::Defragmenting) => why,
             _ => member.connections.explain(why, now),
         }
     }
@@ -230,6 +233,10 @@ impl Reporter {
 
     fn status_report(&self, member: &LocalMember, facts: &Facts<'_>) -> StatusReport {
         let disk = &member.observed.disk;
+        let defragments = member
+            .observed
+            .defragmentation
+            .is_some_and(Defragmentation::is_under_way);
         StatusReport {
             cluster: self.ctx.config.cluster.clone(),
             namespace: Some(self.ctx.config.namespace.clone()),
@@ -256,7 +263,8 @@ impl Reporter {
                 Some(Workload::Wants(wanted)) => Some(wanted.0),
                 _ => None,
             },
-            terminating: member.observed.container_ends,
+            terminating: member.observed.container_ends || member.memory.turn.is_some() || defragments,
+            busy: defragments || matches!(self.sickness.borrow().finding, Some(Finding::Busy(_))),
             awaits_turn: member.memory.turn == Some(Turn::Awaited),
             version: member.release.version.clone(),
             log_version: log_version(member).map(str::to_owned),
@@ -279,6 +287,8 @@ impl Reporter {
             uptime_seconds: Some(self.ctx.age().as_secs()),
             settled_voters: self.settled_voters(member),
             defragmentation: facts.maintenance.space.defrag_message(),
+            defragmentation_order: facts.maintenance.space.orders.given(),
+            defragmentation_result: facts.maintenance.space.orders.taken(),
             data_hashes: facts.maintenance.data_hashes(),
             disk: Some(facts.maintenance.disk_report()),
             restarted_seconds_ago: (self.sickness.borrow().restarted_at).map(|at| self.ctx.now().since(at).as_secs()),
@@ -395,10 +405,10 @@ fn has_claimed(member: &LocalMember) -> bool {
 /// The quorum as the local etcd sees it.
 fn quorum(member: &LocalMember, now: Time) -> Quorum {
     let status = member.observed.local.fresh(now);
-    match (&member.observed.launcher, status, member.observed.leaderless_since) {
-        (Launcher::Running, Some(s), _) if s.leader.is_some() => Quorum::Ok,
+    match (&member.observed.launcher, status) {
+        (Launcher::Running, Some(s)) if s.leader.is_some() => Quorum::Ok,
         // This needs no Status, because an etcd that has had no leader since it started serves no clients.
-        (Launcher::Running, _, Some(since)) if now.since(since) >= timing::ELECTION_TIME => Quorum::Lost,
+        (Launcher::Running, _) if member.observed.has_lost_quorum(now) => Quorum::Lost,
         _ => Quorum::Unknown,
     }
 }

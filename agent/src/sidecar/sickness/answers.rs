@@ -1,6 +1,6 @@
 //! The task of the leader's agent that answers a member that is cut off.
 //!
-//! Agents cannot watch the birth record. So this one reads from the followers, and polls the record only while one of them fails.
+//! It reads from the followers, and follows the questions in the birth record only while one of them fails.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,6 +12,7 @@ use muster_membership::sickness::Others;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
+use super::checks::Checks;
 use super::probes::serves;
 use super::{Role, backoff, witnesses};
 use crate::net::secure_get::ConnectionPool;
@@ -56,21 +57,23 @@ async fn read_followers(ctx: &Context, seats: &[Seat], failing: watch::Sender<Ve
 async fn poll(ctx: &Context, seats: &[Seat], mut failing: watch::Receiver<Vec<Seat>>) {
     while failing.wait_for(|it| !it.is_empty()).await.is_ok() {
         let began = ctx.now();
+        let mut checks = Checks::new(ctx, began);
         loop {
-            if let Ok(Err(error)) = timeout(ANSWER_TIMEOUT, answer(ctx, seats)).await {
+            if let Ok(Err(error)) = timeout(ANSWER_TIMEOUT, answer(ctx, seats, &mut checks)).await {
                 tracing::debug!(%error, "cannot answer the members that do not serve");
             }
             // A restart needs an answer while the previous one is still fresh.
             let pause = backoff(ctx.now().since(began)).min(READ_TIMEOUT);
-            if timeout(pause, failing.changed()).await.is_ok() {
-                break;
+            tokio::select! {
+                () = checks.wait(pause) => {}
+                _ = failing.changed() => break,
             }
         }
     }
 }
 
-async fn answer(ctx: &Context, seats: &[Seat]) -> Result<(), kube::Error> {
-    let mut questions = ctx.api.quorum_checks().await?;
+async fn answer(ctx: &Context, seats: &[Seat], checks: &mut Checks<'_>) -> Result<(), kube::Error> {
+    let mut questions = checks.read().await?;
     questions.retain(|seat, check| seats.contains(seat) && !check.confirmed);
     // A question that a former cluster left behind never gets a proof, and must not delay the others.
     let answers = questions.into_iter().map(|(seat, question)| async move {

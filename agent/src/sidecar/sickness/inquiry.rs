@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use muster_membership::sickness::{Inquiry, Others, Proof};
-use muster_membership::timing::PROOF_LIFETIME;
 use muster_membership::{Identity, Time};
 use tokio::time::{sleep, timeout};
 
+use super::checks::Checks;
 use super::{Sickness, backoff, witnesses};
 use crate::kubernetes::{PeerAddress, QuorumCheck};
 use crate::net::secure_get::ConnectionPool;
 use crate::sidecar::context::Context;
-use crate::sidecar::observe::read_report;
+use crate::sidecar::observe::{LASTING, read_report};
 
 /// How long the peers have to give a proof before the API server is used.
 const HEAD_START: Duration = Duration::from_secs(1);
@@ -22,8 +22,11 @@ const API_TIMEOUT: Duration = Duration::from_secs(2);
 const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
 /// The interval between proofs that a restart depends on.
 const URGENT_INTERVAL: Duration = Duration::from_millis(250);
-/// The minimum interval between lists of the EndpointSlices.
+/// The interval between lists of the EndpointSlices, and that in lasting trouble. The API server can give a proof without them.
 const LIST_INTERVAL: Duration = Duration::from_secs(2);
+const LASTING_LIST_INTERVAL: Duration = Duration::from_secs(600);
+/// How long before its end a proof for the seat's message is renewed.
+const RENEWAL_MARGIN: Duration = Duration::from_secs(15);
 
 /// What one inquiry keeps between its rounds, so that it adds little to an overload.
 #[derive(Default)]
@@ -57,24 +60,34 @@ async fn keep_proving(shared: &Sickness, has_asked: &mut bool) {
         if let Some(own) = identity {
             // The peers have just failed to give one, and a restart is waiting.
             let hurries = was_relayed && *inquiry.borrow() == Inquiry::Urgent;
+            let since = shared.signs.borrow().unserved_since.unwrap_or(shared.ctx.now());
             let proof = tokio::select! {
-                proof = from_peers(shared, &mut peers, own) => proof,
-                proof = through_api_server(&shared.ctx, own, hurries, has_asked) => proof,
+                proof = from_peers(shared, &mut peers, own, since) => proof,
+                proof = through_api_server(&shared.ctx, own, since, hurries, has_asked) => proof,
             };
             was_relayed = proof.is_relayed;
             tracing::debug!(?proof, "a quorum of the other voters serves");
             shared.signs.send_modify(|it| it.proof = Some(proof));
-            let renewal = shared.ctx.until(proof.asked_at.after(PROOF_LIFETIME / 2));
+            let renewal = shared
+                .ctx
+                .until(proof.asked_at.after(proof.lifetime(since) - RENEWAL_MARGIN));
             _ = timeout(renewal, inquiry.wait_for(|it| *it == Inquiry::Urgent)).await;
         }
         sleep(URGENT_INTERVAL).await;
     }
 }
 
-async fn from_peers(Sickness { ctx, role, signs, .. }: &Sickness, peers: &mut Peers, own: Identity) -> Proof {
+async fn from_peers(
+    Sickness { ctx, role, signs, .. }: &Sickness,
+    peers: &mut Peers,
+    own: Identity,
+    since: Time,
+) -> Proof {
     let began = ctx.now();
     loop {
-        if peers.listed_at.is_none_or(|at| ctx.now().since(at) >= LIST_INTERVAL) {
+        let lasts = ctx.now().since(since) >= LASTING;
+        let interval = if lasts { LASTING_LIST_INTERVAL } else { LIST_INTERVAL };
+        if peers.listed_at.is_none_or(|at| ctx.now().since(at) >= interval) {
             let seats = role.borrow().others.clone();
             (peers.pods, peers.listed_at) = (witnesses::addresses(ctx, &seats).await, Some(ctx.now()));
         }
@@ -110,13 +123,14 @@ async fn last_restart(ctx: &Context, connections: &ConnectionPool, own: Identity
 }
 
 /// Writes one question, and waits for its answer. Without a quorum, none comes.
-async fn through_api_server(ctx: &Context, own: Identity, hurries: bool, has_asked: &mut bool) -> Proof {
+async fn through_api_server(ctx: &Context, own: Identity, since: Time, hurries: bool, has_asked: &mut bool) -> Proof {
     if !hurries {
         sleep(HEAD_START).await;
     }
     let (question, asked_at) = (QuorumCheck::of(own), ctx.now());
+    let mut record = Checks::new(ctx, since);
     loop {
-        if let Ok(Ok(checks)) = timeout(API_TIMEOUT, ctx.api.quorum_checks()).await {
+        if let Ok(Ok(checks)) = timeout(API_TIMEOUT, record.read()).await {
             match checks.get(&ctx.seat) {
                 Some(check) if *check == question.answer() => {
                     return Proof {
@@ -132,6 +146,6 @@ async fn through_api_server(ctx: &Context, own: Identity, hurries: bool, has_ask
                 }
             }
         }
-        sleep(backoff(ctx.now().since(asked_at))).await;
+        record.wait(backoff(ctx.now().since(asked_at))).await;
     }
 }

@@ -11,6 +11,7 @@
 //! ```
 
 mod answers;
+mod checks;
 mod inquiry;
 mod probes;
 mod witnesses;
@@ -29,6 +30,7 @@ use super::member::MemberView;
 use crate::kubernetes::EventWriter;
 use crate::kubernetes::events::log::sick_member_restarted;
 use crate::process::runtime::send_change;
+use crate::socket::protocol::StopManner;
 use crate::socket::server::LauncherPhase;
 
 /// The interval between verdicts while the member serves, and while it does not.
@@ -90,7 +92,7 @@ impl Sickness {
             .send_modify(|signs| signs.note(view.observed, is_enabled, view.now));
         if was_starting && self.signs.borrow().has_started {
             // The loop publishes the member's return before the next verdict.
-            let is_over = |it: &mut Finding| matches!(it, Finding::Alone { .. });
+            let is_over = |it: &mut Finding| matches!(it, Finding::Alone { .. } | Finding::Busy(_));
             self.outcome
                 .send_if_modified(|it| it.finding.take_if(is_over).is_some());
         }
@@ -114,6 +116,7 @@ impl Sickness {
 
     async fn judge(self: Arc<Self>, events: EventWriter, restarts: Counter) {
         let mut history = History::default();
+        let mut restarted_plan = None;
         loop {
             // The launcher is read first, so that a verdict about one etcd cannot strike the next.
             let (phase, signs, now) = (
@@ -132,13 +135,17 @@ impl Sickness {
                     tracing::warn!(%to, error = moved.err().map(display), "etcd leads but cannot serve; transferring leadership");
                 }
                 (Some(Step::Restart { disk_hangs }), LauncherPhase::Running { plan, .. })
-                    if self.ctx.launcher.send_restart(plan, disk_hangs).is_ok() =>
+                    if self.ctx.launcher.send_restart(plan, manner(disk_hangs)).is_ok() =>
                 {
                     let unserved = now.since(signs.unserved_since.unwrap_or(now));
                     let event = sick_member_restarted(self.ctx.seat, unserved, disk_hangs);
                     tracing::warn!("{}", event.note);
                     events.send(event);
                     restarts.inc();
+                    restarted_plan = Some(plan);
+                }
+                (Some(Step::FinishRestart), LauncherPhase::Running { plan, .. }) if restarted_plan == Some(plan) => {
+                    _ = self.ctx.launcher.send_restart(plan, StopManner::AtOnce);
                 }
                 _ => {}
             }
@@ -148,6 +155,14 @@ impl Sickness {
             let is_busy = signs.has_started && signs.unserved_since.is_some();
             tokio::time::sleep(if is_busy { BUSY_INTERVAL } else { IDLE_INTERVAL }).await;
         }
+    }
+}
+
+fn manner(disk_hangs: bool) -> StopManner {
+    if disk_hangs {
+        StopManner::Unhurried
+    } else {
+        StopManner::AtOnce
     }
 }
 

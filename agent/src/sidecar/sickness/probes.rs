@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_api::protocol::names::{METRICS_PORT, READINESS_PORT};
-use muster_membership::sickness::Vitals;
+use muster_membership::busy::{Process, Vitals};
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 
@@ -13,8 +13,8 @@ use crate::net::http_get::http_get;
 use crate::net::pod_metrics::MetricsPage;
 use crate::net::secure_get::ConnectionPool;
 use crate::pod::certificates::Certificates;
-use crate::socket::protocol::RUNNABLE_PATH;
-use crate::volume::copies::copies;
+use crate::socket::protocol::PROCESS_PATH;
+use crate::volume::copies::copy_bytes;
 use crate::volume::{VolumeError, probe};
 
 /// The intervals between reads, and between writes while etcd serves.
@@ -24,6 +24,8 @@ const WRITE_INTERVAL: Duration = Duration::from_secs(5);
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a read may be pending before etcd and the disk are examined.
 const PATIENCE: Duration = Duration::from_millis(750);
+/// The interval between examinations of an etcd that has not served yet.
+const STARTING_INTERVAL: Duration = Duration::from_secs(5);
 /// The timeout for each part of that examination.
 const VITALS_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -67,22 +69,40 @@ async fn trouble(Sickness { ctx, signs, .. }: &Sickness) -> Duration {
     }
 }
 
+/// Waits until etcd has spent another interval starting, or catching up as a learner.
+async fn slow_start(Sickness { signs, .. }: &Sickness) {
+    let mut signs = signs.subscribe();
+    loop {
+        _ = signs.wait_for(|signs| signs.is_running && !signs.has_started).await;
+        let is_over = signs.wait_for(|signs| !signs.is_running || signs.has_started);
+        if timeout(STARTING_INTERVAL, is_over).await.is_err() {
+            return;
+        }
+    }
+}
+
 /// Reads what etcd is doing whenever it does not serve.
 pub(super) async fn examine(shared: Arc<Sickness>) {
     let Sickness { ctx, signs, .. } = &*shared;
     loop {
-        let (waited, at) = (trouble(&shared).await, ctx.now());
+        let waited = tokio::select! {
+            waited = trouble(&shared) => waited,
+            () = slow_start(&shared) => STARTING_INTERVAL,
+        };
+        let at = ctx.now();
         // This comes first, because the scrape makes etcd run.
-        let response = http_get(&ctx.local_host(READINESS_PORT), RUNNABLE_PATH, VITALS_TIMEOUT).await;
-        let is_runnable = response.ok().and_then(|it| serde_json::from_slice(it.body()).ok());
+        let response = http_get(&ctx.local_host(READINESS_PORT), PROCESS_PATH, VITALS_TIMEOUT).await;
+        let fields = response.ok().and_then(|it| serde_json::from_slice(it.body()).ok());
+        let process = fields.map(|(is_active, page_reads)| Process { is_active, page_reads });
         let page = MetricsPage::at(&ctx.local_host(METRICS_PORT), VITALS_TIMEOUT).await;
         let counters = page.ok().map(|page| page.progress());
-        tracing::debug!(?waited, is_runnable, ?counters, "etcd does not serve");
+        tracing::debug!(?waited, ?process, ?counters, "etcd does not serve");
         signs.send_modify(|it| {
             it.vitals = Some(Vitals {
                 at,
                 counters,
-                is_runnable,
+                process,
+                copy_bytes: it.disk.copy_bytes,
             })
         });
         sleep(backoff(waited).clamp(PATIENCE, READ_INTERVAL)).await;
@@ -102,8 +122,8 @@ pub(super) async fn write(shared: Arc<Sickness>) {
 /// The thread records both times itself, so that its wait for a CPU is not blamed on the disk.
 fn write_once(Sickness { ctx, signs, .. }: &Sickness) {
     signs.send_modify(|it| it.disk.pending_since = Some(ctx.now()));
-    let has_copy = !copies(&ctx.config.data_dir()).is_empty();
-    signs.send_modify(|it| it.disk.has_copy = has_copy);
+    let copied = copy_bytes(&ctx.config.data_dir());
+    signs.send_modify(|it| it.disk.copy_bytes = copied);
     let error = probe::write(&ctx.config.volume).err();
     let failure = error
         .filter(|it| matches!(it, VolumeError::Broken { .. }))

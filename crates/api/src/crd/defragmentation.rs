@@ -7,6 +7,13 @@ use serde::{Deserialize, Serialize};
 use crate::crd::window::MaintenanceWindow;
 use crate::protocol::workload::{DEFRAGMENTATION, Replicated};
 
+/// Whether a member of this many lets its clients go before it is defragmented. etcd copies about 100 MB a second, and blocks them
+/// meanwhile. A full database refuses their writes anyway.
+#[must_use]
+pub fn moves_clients_first(members: usize, bytes_in_use: u64, is_full: bool) -> bool {
+    members >= 3 && bytes_in_use > 128 << 20 && !is_full
+}
+
 /// Defragmentation of the members' databases.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Defragmentation {

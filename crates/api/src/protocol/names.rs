@@ -49,6 +49,8 @@ pub const ARCHIVER_PORT: u16 = 2387;
 /// The label that names an object's cluster. All selectors use only this label, because pods of other applications also
 /// have those of `app.kubernetes.io`.
 pub const CLUSTER_LABEL: &str = "etcd.etcd.io/cluster";
+/// The start of the birth record's annotations with which a member asks whether the others serve. Each ends with its seat.
+pub const QUORUM_CHECK_PREFIX: &str = "etcd.etcd.io/quorum-check-";
 
 /// Label of backup and restore Jobs and their pods: the cluster's name. Those pods do not have [`CLUSTER_LABEL`], by
 /// which Services and policies select the members.

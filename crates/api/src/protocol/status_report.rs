@@ -14,8 +14,9 @@ pub const CLUSTER_PATH: &str = "/cluster";
 ///
 /// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,
 /// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds`, `settled_voters`,
-/// `disk`, `room`, `restarted_seconds_ago`, `terminating`, `awaits_turn` and the reason `DiskStalled`, and they compare
-/// `data_hashes`. The other fields are informational, so a report from another release is valid without them.
+/// `disk`, `room`, `restarted_seconds_ago`, `terminating`, `awaits_turn`, `busy`, the defragmentation's order and result,
+/// and the reason `DiskStalled`, and they compare `data_hashes`.
+/// The other fields are informational, so a report from another release is valid without them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StatusReport {
@@ -64,7 +65,7 @@ pub struct StatusReport {
     pub leader: Option<HexId>,
     /// Number of seats that the StatefulSet wants, as read last.
     pub wanted_seats: Option<u32>,
-    /// True if the pod is being deleted.
+    /// True if the pod is being deleted, or if its member has the turn to stop for a defragmentation.
     #[serde(default)]
     pub terminating: bool,
     /// True if the terminating member keeps serving until its turn to stop.
@@ -115,6 +116,15 @@ pub struct StatusReport {
     /// A message about the defragmentation that is running or waiting; empty if there is none.
     #[serde(default)]
     pub defragmentation: String,
+    /// The follower that this agent, as the leader's, wants to defragment itself now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub defragmentation_order: Option<DefragmentationOrder>,
+    /// The state of the last such order that this agent has taken.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub defragmentation_result: Option<DefragmentationResult>,
+    /// True if etcd does not serve, but makes progress.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub busy: bool,
     /// The latest hashes of the member's data, oldest first.
     #[serde(default)]
     pub data_hashes: Vec<DataHash>,
@@ -127,6 +137,26 @@ pub struct StatusReport {
     /// Seconds since the agent last restarted etcd because it could not serve.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restarted_seconds_ago: Option<u64>,
+}
+
+/// The order for a defragmentation before which a member lets its clients go.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DefragmentationOrder {
+    /// A random number, so that each order is carried out once.
+    pub id: HexId,
+    /// The member.
+    pub member: HexId,
+}
+
+/// What has become of a [`DefragmentationOrder`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DefragmentationResult {
+    /// The order's number.
+    pub id: HexId,
+    /// False while the agent works on it.
+    pub finished: bool,
+    /// Why it failed, if it did.
+    pub error: Option<String>,
 }
 
 /// Whether a member's volume and memory can take the Raft log of more writes.
@@ -267,9 +297,8 @@ mod tests {
         }
     }
 
-    #[test]
-    fn the_keys_of_a_report_are_part_of_the_interface() {
-        let report = StatusReport {
+    fn report() -> StatusReport {
+        StatusReport {
             cluster: "db".into(),
             namespace: Some("ns".into()),
             seat: 1,
@@ -300,6 +329,9 @@ mod tests {
             uptime_seconds: Some(60),
             settled_voters: vec![HexId(1)],
             defragmentation: String::new(),
+            defragmentation_order: None,
+            defragmentation_result: None,
+            busy: false,
             data_hashes: vec![DataHash {
                 revision: 9,
                 since: -1,
@@ -317,7 +349,12 @@ mod tests {
             room: Some(RoomReport::default()),
             adoptable_revision: None,
             highest_revision: None,
-        };
+        }
+    }
+
+    #[test]
+    fn the_keys_of_a_report_are_part_of_the_interface() {
+        let report = report();
         let expected = serde_json::json!({
             "cluster": "db", "namespace": "ns", "seat": 1, "pod": "db-1", "podUID": "u", "volume": "v", "hasData": true,
             "memberID": "0000000000000001", "clusterID": null, "phase": "Learner", "reason": "CatchingUp", "why": "It catches up.",

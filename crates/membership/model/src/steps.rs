@@ -227,9 +227,10 @@ fn alone(
             s.seats[i].running = s.seats[i].wal.is_some() && !s.seats[i].corrupt;
             Ok(())
         }
-        // Membership requests are handled above. Pruning, publication and peer URLs are not modeled, and recoveries and
-        // rollbacks have separate models.
+        // Membership requests are handled above. Pruning, publication and peer URLs are not modeled, and recoveries,
+        // rollbacks and defragmentations have separate models.
         Action::AddLearner
+        | Action::RestartWithoutClients
         | Action::Promote { .. }
         | Action::Remove { .. }
         | Action::ReturnClaim { .. }

@@ -7,7 +7,7 @@ use muster_membership::{LearnerWatch, Line, MemberId, Memory, OrderWatch, Time};
 /// The moment of every decision.
 pub const NOW: Time = Time(1 << 40);
 /// A moment long ago.
-const LONG_AGO: Time = Time(1);
+pub(crate) const LONG_AGO: Time = Time(1);
 
 /// Clears the parts of the memory that the model ignores. Housekeeping's timers never lapse, and archives and
 /// publication are not modeled. A follower's agent checks the birth record only if it has read it before, or the
@@ -39,6 +39,7 @@ pub fn long_after(memory: &Memory) -> Memory {
             LearnerWatch {
                 since: LONG_AGO,
                 heard: age(&watch.heard),
+                busy_at: age(&watch.busy_at),
                 ..*watch
             },
         )

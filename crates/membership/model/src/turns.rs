@@ -1,4 +1,5 @@
-//! A separate model for pods that are deleted together: any pods at any moments, while the leader changes.
+//! A separate model for pods that are deleted together: any pods at any moments, while the leader changes, members
+//! restart for a defragmentation, and the highest seat is scaled away. An eviction or a rollout is such a deletion.
 //!
 //! An agent decides, and its report changes in a later move. The EndpointSlices may not show a deletion yet. The other members reach a
 //! new pod only some time after it has started. Grace periods never end, so a deadlock shows as a cluster that does not come back.
@@ -7,13 +8,13 @@ use std::collections::BTreeMap;
 
 use muster_membership::quorum::quorum;
 use muster_membership::{
-    Action, AgentReport, ClusterId, Deletion, EtcdStatus, Identity, Launcher, Me, Member, MemberList, Memory, Observed,
-    Peer, Reading, Seat, Stop, Time, Turn, Wanted, Workload, decide,
+    Action, AgentReport, ClusterId, Decision, Defragmentation, Deletion, EtcdStatus, Identity, Launcher, Me, Member,
+    MemberList, Memory, Observed, Peer, Reading, Seat, Stop, Time, Turn, Wanted, Workload, decide,
 };
 
 use crate::exhaustive::{Broken, Fingerprints, SmallWorld, ensure};
 use crate::recovery::view::{member, read, url};
-use crate::time::NOW;
+use crate::time::{LONG_AGO, NOW};
 
 const CLUSTER: ClusterId = ClusterId(1);
 
@@ -26,6 +27,8 @@ pub enum Bug {
     TrustsTheOrder,
     /// A member counts as back as soon as it runs.
     IgnoresLinks,
+    /// A defragmentation does not report its claim.
+    HidesDefragmentation,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -40,6 +43,25 @@ enum Pod {
     Gone,
     /// The new pod runs, but the others dial its old address.
     Unreached,
+    /// A defragmentation is requested.
+    Due,
+    ClaimsToDefragment,
+    /// Its etcd is about to stop for that.
+    Restarts,
+    Stopped,
+    /// It votes again, but its client port is closed.
+    Defragments,
+    /// It serves, but its seat is unwanted.
+    Unwanted,
+    /// Its etcd has stopped, and its removal is on its way.
+    Leaves,
+    Removed,
+}
+
+impl Pod {
+    fn has_hook(self) -> bool {
+        matches!(self, Self::Deleted | Self::Awaits | Self::Claims | Self::Stops)
+    }
 }
 
 /// The state of this model.
@@ -51,6 +73,8 @@ pub struct World {
     /// The remaining budget of deletions, and of needless leader changes.
     deletions: u8,
     elections: u8,
+    defragmentations: u8,
+    may_shrink: bool,
     bug: Option<Bug>,
 }
 
@@ -63,8 +87,28 @@ impl World {
             leader: members / 2,
             deletions,
             elections,
+            defragmentations: 0,
+            may_shrink: false,
             bug,
         }
+    }
+
+    /// Adds a budget of defragmentations, and perhaps a scale-down by one member.
+    #[must_use]
+    pub fn defragmenting(self, defragmentations: u8, may_shrink: bool) -> Self {
+        Self {
+            defragmentations,
+            may_shrink,
+            ..self
+        }
+    }
+
+    fn wanted(&self) -> Workload {
+        let wanted = self
+            .pods
+            .iter()
+            .filter(|(pod, _)| !matches!(pod, Pod::Unwanted | Pod::Leaves));
+        Workload::Wants(Wanted(wanted.count() as u32))
     }
 
     fn seats(&self) -> std::ops::Range<usize> {
@@ -72,8 +116,12 @@ impl World {
     }
 
     fn reached(&self) -> impl Iterator<Item = usize> {
-        self.seats()
-            .filter(|seat| !matches!(self.pods[*seat].0, Pod::Gone | Pod::Unreached))
+        self.seats().filter(|seat| {
+            !matches!(
+                self.pods[*seat].0,
+                Pod::Gone | Pod::Unreached | Pod::Stopped | Pod::Leaves
+            )
+        })
     }
 
     fn status(&self, seat: usize) -> Reading<EtcdStatus> {
@@ -86,7 +134,11 @@ impl World {
             learner: false,
             applied: 1,
         };
-        read(self.pods[seat].0 != Pod::Gone, status)
+        let is_silent = matches!(
+            self.pods[seat].0,
+            Pod::Gone | Pod::Stopped | Pod::Defragments | Pod::Leaves
+        );
+        read(!is_silent, status)
     }
 
     fn peer(&self, seat: usize, slices_lag: bool) -> Peer {
@@ -94,10 +146,12 @@ impl World {
         let stop = match pod {
             Pod::Awaits => Stop::AwaitsTurn,
             Pod::Claims | Pod::Stops => Stop::Imminent,
+            _ if self.bug == Some(Bug::HidesDefragmentation) => Stop::Unplanned,
+            Pod::ClaimsToDefragment | Pod::Restarts | Pod::Stopped | Pod::Defragments => Stop::Imminent,
             _ => Stop::Unplanned,
         };
         Peer {
-            terminating: !slices_lag && (pod == Pod::Deleted || stop != Stop::Unplanned),
+            terminating: !slices_lag && pod.has_hook(),
             etcd: self.status(seat),
             agent: read(
                 pod != Pod::Gone,
@@ -130,18 +184,22 @@ impl World {
         };
         let reporting = self.seats().filter(|_| self.bug != Some(Bug::IgnoresLinks));
         let others = self.seats().filter(|other| *other != seat);
+        let pod = self.pods[seat].0;
         Observed {
-            hook_waits: true,
+            hook_waits: pod.has_hook(),
+            defragmentation: matches!(pod, Pod::Due | Pod::ClaimsToDefragment).then_some(Defragmentation::Requested),
+            hint: Some(self.wanted()),
+            voters_since: Some(LONG_AGO),
             drained: true,
             launcher: Launcher::Running,
             deletion: (self.bug != Some(Bug::NeverWaits)).then(|| Deletion {
                 grace_ends: Time(u64::MAX),
                 absences: BTreeMap::new(),
-                links: reporting
-                    .map(|from| (number(from), self.reached().map(number).collect()))
-                    .collect(),
             }),
-            workload: read(true, Workload::Wants(Wanted(self.pods.len() as u32))),
+            links: reporting
+                .map(|from| (number(from), self.reached().map(number).collect()))
+                .collect(),
+            workload: read(true, self.wanted()),
             peers: read(
                 true,
                 others
@@ -155,25 +213,37 @@ impl World {
         }
     }
 
-    /// The state that the core chooses for a pod whose hook waits.
-    fn decision(&self, seat: usize, slices_lag: bool) -> Pod {
-        let turn = match self.pods[seat].0 {
+    fn decision(&self, seat: usize, slices_lag: bool) -> Decision {
+        let pod = self.pods[seat].0;
+        let turn = match pod {
             Pod::Awaits => Some(Turn::Awaited),
-            Pod::Claims => Some(Turn::Claimed(Time(NOW.0 - 1))),
+            Pod::Claims | Pod::ClaimsToDefragment => Some(Turn::Claimed(Time(NOW.0 - 1))),
             _ => None,
         };
-        let decision = decide(
-            &self.observed(seat, slices_lag),
-            &Memory {
-                turn,
-                ..Memory::default()
-            },
-            NOW,
-        );
-        match decision.memory.turn {
-            _ if decision.actions.contains(&Action::ReleaseHook { left: false }) => Pod::Stops,
-            Some(Turn::Claimed(_)) if self.bug == Some(Bug::TrustsTheOrder) => Pod::Stops,
-            Some(Turn::Claimed(_)) => Pod::Claims,
+        let memory = Memory {
+            turn,
+            hook_since: pod.has_hook().then_some(NOW),
+            formed_as_of: Some(NOW),
+            pruned: true,
+            ..Memory::default()
+        };
+        decide(&self.observed(seat, slices_lag), &memory, NOW)
+    }
+
+    /// The state that a decision leads to.
+    fn outcome(&self, pod: Pod, decision: &Decision) -> Pod {
+        let does = |action| decision.actions.contains(&action);
+        match (pod, decision.memory.turn) {
+            _ if does(Action::ReleaseHook { left: false }) => Pod::Stops,
+            _ if does(Action::RestartWithoutClients) => Pod::Restarts,
+            _ if does(Action::End) => Pod::Leaves,
+            _ if does(Action::Tombstone) => Pod::Removed,
+            (Pod::Unwanted, _) => Pod::Unwanted,
+            (Pod::Due | Pod::ClaimsToDefragment, Some(_)) => Pod::ClaimsToDefragment,
+            // The request expires, and another one may follow.
+            (Pod::Due | Pod::ClaimsToDefragment, None) => Pod::Serves,
+            (_, Some(Turn::Claimed(_))) if self.bug == Some(Bug::TrustsTheOrder) => Pod::Stops,
+            (_, Some(Turn::Claimed(_))) => Pod::Claims,
             _ => Pod::Awaits,
         }
     }
@@ -181,21 +251,60 @@ impl World {
     /// The next move of a seat's agent, or of Kubernetes or DNS for that seat.
     fn step(&self, seat: usize, slices_lag: bool) -> Option<Self> {
         let mut next = self.clone();
-        next.pods[seat] = match self.pods[seat] {
+        next.pods[seat] = match *self.pods.get(seat)? {
             (_, Some(decided)) => (decided, None),
             (Pod::Serves, None) => return None,
             (Pod::Stops, None) => (Pod::Gone, None),
             (Pod::Gone, None) => (Pod::Unreached, None),
-            (Pod::Unreached, None) => (Pod::Serves, None),
-            (pod, None) => (
-                pod,
-                Some(self.decision(seat, slices_lag)).filter(|decided| *decided != pod),
-            ),
+            (Pod::Restarts, None) => (Pod::Stopped, None),
+            (Pod::Stopped, None) => (Pod::Defragments, None),
+            (Pod::Unreached | Pod::Defragments, None) => (Pod::Serves, None),
+            (Pod::Leaves, None) => (Pod::Removed, None),
+            (pod, None) => {
+                let decision = self.decision(seat, slices_lag);
+                let is_successor = |other: &usize| decision.actions == [Action::MoveLeader { to: member(1, *other) }];
+                next.leader = self.seats().find(is_successor).unwrap_or(self.leader);
+                (
+                    pod,
+                    Some(self.outcome(pod, &decision)).filter(|decided| *decided != pod),
+                )
+            }
         };
-        if next.pods[next.leader].0 == Pod::Gone {
+        if matches!(
+            next.pods[next.leader].0,
+            Pod::Gone | Pod::Stopped | Pod::Leaves | Pod::Removed
+        ) {
             next.leader = self.reached().find(|other| *other != seat)?;
         }
+        next.pods.retain(|(pod, _)| *pod != Pod::Removed);
         (next != *self).then_some(next)
+    }
+
+    /// What a user, or the leader's agent, can ask of a seat.
+    fn requests(&self, seat: usize) -> Vec<Self> {
+        let with = |pod: Pod, spend: fn(&mut Self)| {
+            let mut next = self.clone();
+            next.pods[seat] = (pod, None);
+            spend(&mut next);
+            next
+        };
+        let (pod, decided) = self.pods[seat];
+        let serves = decided.is_none() && matches!(pod, Pod::Serves | Pod::Due | Pod::ClaimsToDefragment);
+        let mut requests = Vec::new();
+        if self.deletions > 0 && serves {
+            requests.push(with(Pod::Deleted, |world| world.deletions -= 1));
+        }
+        // The hook does not wait while etcd is silent.
+        if self.deletions > 0 && pod == Pod::Defragments && seat != self.leader {
+            requests.push(with(Pod::Gone, |world| world.deletions -= 1));
+        }
+        if self.defragmentations > 0 && pod == Pod::Serves {
+            requests.push(with(Pod::Due, |world| world.defragmentations -= 1));
+        }
+        if self.may_shrink && serves && seat + 1 == self.pods.len() {
+            requests.push(with(Pod::Unwanted, |world| world.may_shrink = false));
+        }
+        requests
     }
 }
 
@@ -206,14 +315,7 @@ impl SmallWorld for World {
             .flat_map(|seat| [self.step(seat, false), self.step(seat, true)]);
         let mut next: Vec<_> = steps.flatten().collect();
         for seat in self.reached() {
-            if let (Pod::Serves, Some(deletions)) = (self.pods[seat].0, self.deletions.checked_sub(1)) {
-                let mut deleted = Self {
-                    deletions,
-                    ..self.clone()
-                };
-                deleted.pods[seat].0 = Pod::Deleted;
-                next.push(deleted);
-            }
+            next.extend(self.requests(seat));
             next.extend(self.elections.checked_sub(1).map(|elections| Self {
                 leader: seat,
                 elections,

@@ -192,6 +192,9 @@ impl View {
             lacks_etcdutl: false,
             // Turns have a model of their own.
             deletion: None,
+            defragmentation: None,
+            links: BTreeMap::new(),
+            election_slack: std::time::Duration::ZERO,
             retires: false,
             database: 0,
             local: self.local.map_or_else(failed, |s| Reading::saw(NOW, self.status(s))),
@@ -323,6 +326,7 @@ impl View {
                     uptime_seconds: None,
                     slow_disk: false,
                     stop: core::Stop::Unplanned,
+                    busy: false,
                     learner_places: match self.places {
                         // Seat 0 runs etcd 3.5, which has one slot whatever its agent reports.
                         Places::Mixed => core::LEARNER_PLACES,

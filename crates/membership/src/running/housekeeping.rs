@@ -226,6 +226,7 @@ impl ClusterView<'_> {
             applied: self.status(id).map(|status| status.applied),
             bytes: report.map(|report| report.snapshot_bytes),
             join_attempts: report.map(|report| report.join_attempts),
+            busy: report.is_some_and(|report| report.busy),
             // A learner that has caught up may have nothing left to apply, which is not a stall.
             caught_up: self.has_caught_up(id),
         }

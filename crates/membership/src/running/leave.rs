@@ -180,7 +180,7 @@ fn others_serve(observed: &Observed, status: &EtcdStatus, workload: Workload, no
 
 /// The member to transfer leadership to, if this one leads and [`TIME_TO_HAND_OVER`] has not passed. `Err` requests
 /// reads.
-fn transfer_target(
+pub(super) fn transfer_target(
     observed: &Observed,
     status: &EtcdStatus,
     workload: Workload,
@@ -209,7 +209,7 @@ fn is_removable(observed: &Observed, status: &EtcdStatus, wanted: Wanted, now: T
 }
 
 /// Whether Services have stopped sending new clients, or the wait for that has timed out.
-fn is_drained(observed: &Observed, lasted: Duration) -> bool {
+pub(super) fn is_drained(observed: &Observed, lasted: Duration) -> bool {
     observed.drained || lasted >= TIME_TO_DRAIN
 }
 

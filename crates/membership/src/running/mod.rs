@@ -8,11 +8,13 @@
 //! 4. Work on behalf of the cluster: [`replacement`], [`birth_record`], [`publication`], [`housekeeping`] and
 //!    [`retirement`]. The leader's agent does it, or else the [`fallback`] agent.
 //! 5. [`address`]: the member's peer URL must change.
+//! 6. [`defragmentation`]: the member is to restart without clients.
 //!
 //! If none applies, the seat is idle.
 
 mod address;
 mod birth_record;
+pub(crate) mod defragmentation;
 mod fallback;
 mod housekeeping;
 mod learner_restart;
@@ -195,7 +197,7 @@ fn voter(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Tim
     };
     let leads = leader == status.identity.member;
     let due = for_others(observed, status, leads, memory, now).or_else(|| address::address(observed, status, now));
-    if let Some(draft) = due {
+    if let Some(draft) = due.or_else(|| defragmentation::prepare(observed, status, memory, now)) {
         return draft;
     }
     let members = observed.local_list.iter().flat_map(|list| list.members.values());

@@ -3,7 +3,6 @@
 
 use crate::advice;
 use crate::quorum::quorum;
-use crate::timing::ELECTION_TIME;
 use crate::types::{MemberList, Observed, Time};
 
 /// Says that there is no quorum and, once that has lasted, which command an administrator can run.
@@ -16,10 +15,10 @@ pub(crate) fn no_leader(observed: &Observed, now: Time) -> String {
 /// The message with the command. It also serves for an etcd that has had no leader since it started, and so serves no
 /// clients. `None` while this may still be an ordinary start or election.
 pub(crate) fn since_start(observed: &Observed, now: Time) -> Option<String> {
-    let lasts = observed
-        .leaderless_since
-        .is_some_and(|since| now.since(since) >= ELECTION_TIME);
-    let list = observed.local_list.as_ref().filter(|_| lasts)?;
+    if !observed.has_lost_quorum(now) {
+        return None;
+    }
+    let list = observed.local_list.as_ref()?;
     let voters = list.voters().count();
     let need = quorum(voters);
     Some(match (observed.replicas, replicas_for_quorum(list)) {

@@ -1,13 +1,13 @@
 //! Tracks a learner's progress, and decides when it counts as stalled.
 //!
 //! A learner serves no clients until it has received the leader's snapshot, restored it, and applied the entry that
-//! publishes its name. Until then, the only sign of progress is the size of its snapshot and WAL files, which its agent
-//! reports.
+//! publishes its name. Until then, its agent reports the size of its snapshot and WAL files, and whether it is
+//! [busy](crate::busy).
 //!
 //! ```text
 //!   receiving ────────────▶ restoring ─────────────────▶ replaying the log ──────▶ promoted
-//!   the files grow          no visible progress: the     Status responds, and
-//!                           timeout depends on the size  the applied index grows
+//!   the files grow          it is busy                   Status responds, and
+//!                                                        the applied index grows
 //! ```
 
 use std::time::Duration;
@@ -24,6 +24,8 @@ pub(crate) struct Sample {
     pub(crate) bytes: Option<u64>,
     /// The number of times that its seat has tried to join, if its agent responds.
     pub(crate) join_attempts: Option<u32>,
+    /// Whether its agent reports that it is busy.
+    pub(crate) busy: bool,
     /// Whether it has caught up, which counts as progress.
     pub(crate) caught_up: bool,
 }
@@ -35,6 +37,7 @@ pub(crate) fn note(before: Option<LearnerWatch>, sample: Sample, now: Time) -> L
             progress: (sample.applied.unwrap_or(0), sample.bytes.unwrap_or(0)),
             since: now,
             heard: sample.bytes.filter(|bytes| *bytes > 0).map(|_| now),
+            busy_at: sample.busy.then_some(now),
             anew: 0,
             join_attempts: sample.join_attempts.unwrap_or(0),
         };
@@ -57,6 +60,9 @@ pub(crate) fn note(before: Option<LearnerWatch>, sample: Sample, now: Time) -> L
             watch.heard = Some(now);
         }
     }
+    if sample.busy {
+        watch.busy_at = Some(now);
+    }
     if moved {
         watch.since = now;
     }
@@ -68,6 +74,11 @@ pub(crate) fn note(before: Option<LearnerWatch>, sample: Sample, now: Time) -> L
 /// If it does not, but its agent reports files, it may be restoring them and gets extra time.
 pub(crate) fn has_timed_out(watch: LearnerWatch, answers: bool, now: Time) -> bool {
     let (still, patience) = (now.since(watch.since), patience(watch.join_attempts));
+    // The limit is for a learner that keeps crashing at its work.
+    let is_busy = watch.busy_at.is_some_and(|at| now.since(at) < patience);
+    if is_busy && watch.anew < RECEIVED_ANEW && still < patience + LONGEST_RESTORE {
+        return false;
+    }
     match watch.heard {
         Some(heard) if !answers => {
             let gone = now.since(heard.max(watch.since));
@@ -77,7 +88,7 @@ pub(crate) fn has_timed_out(watch: LearnerWatch, answers: bool, now: Time) -> bo
     }
 }
 
-/// The time allowed for restoring a snapshot of this size.
+/// The time allowed for restoring a snapshot of this size, because an agent before 0.5.0 does not report that it is busy.
 fn restore_time(bytes: u64) -> Duration {
     Duration::from_secs(bytes / RESTORE_RATE).min(LONGEST_RESTORE)
 }
@@ -104,6 +115,7 @@ mod tests {
             applied: None,
             bytes,
             join_attempts: None,
+            busy: false,
             caught_up: false,
         }
     }
@@ -132,6 +144,18 @@ mod tests {
         }
         watch = note(Some(watch), sample(Some(8 * GIB)), at(980));
         assert!(over(watch, 980));
+    }
+
+    #[test]
+    fn a_busy_learner_gets_an_hour_whatever_the_size_of_its_snapshot() {
+        let busy = Sample {
+            busy: true,
+            ..sample(Some(1))
+        };
+        let until = |second| note(Some(note(None, busy, START)), busy, at(second));
+        assert!(!over(until(3_700), 3_700));
+        assert!(over(until(3_720), 3_720));
+        assert!(over(until(500), 620));
     }
 
     #[test]

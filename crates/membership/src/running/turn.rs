@@ -1,4 +1,5 @@
-//! Decides when a voter whose pod is deleted may stop, so that pods that are deleted together restart in turn.
+//! Decides when a voter whose pod is deleted may stop, so that pods that are deleted together restart in turn. A
+//! [`defragmentation`](super::defragmentation) takes the same turn.
 //!
 //! # Flow
 //!
@@ -19,10 +20,9 @@
 use muster_reasons::Reason;
 
 use crate::quorum::quorum;
-use crate::timing::{ASK_INTERVAL, ELECTION_TIME, LONG_ABSENCE, TIME_TO_RECREATE, TIME_TO_RESTART, TIME_TO_STOP};
+use crate::timing::{ASK_INTERVAL, LONG_ABSENCE, TIME_TO_RECREATE, TIME_TO_STOP};
 use crate::types::{
-    Absence, Deletion, Draft, EtcdStatus, MemberList, Memory, Need, Observed, Phase, Seat, Stop, Time, Turn, Wanted,
-    Workload,
+    Absence, Draft, EtcdStatus, MemberList, Memory, Need, Observed, Phase, Seat, Stop, Time, Turn, Wanted, Workload,
 };
 
 const NEEDS: [Need; 2] = [Need::Workload, Need::Peers];
@@ -33,6 +33,8 @@ enum Verdict {
     Safe,
     /// One will remain after what the text names.
     After(String),
+    /// One remains, but the leader change is smooth only after what the text names.
+    SmootherAfter(String),
     /// None will remain, however long the voter waits.
     Hopeless,
 }
@@ -48,65 +50,84 @@ pub(super) fn hold(
     if memory.turn.and_then(Turn::decided_at).is_some() {
         return None;
     }
-    let verdict = match Queue::of(observed, status, workload, memory, now) {
+    let has_time = (observed.deletion.as_ref()).is_some_and(|deletion| now.after(TIME_TO_STOP) < deletion.grace_ends);
+    let verdict = match Queue::of(observed, status, workload, now) {
+        _ if !has_time => Verdict::Hopeless,
         None => Verdict::Hopeless,
         Some(_) if observed.peers.is_stale(now) => return Some(Draft::read(NEEDS)),
         Some(_) if observed.peers.fresh(now).is_none() => Verdict::After("the agent can list the other pods".into()),
-        Some(queue) => queue.judge(),
+        Some(queue) => queue.judge(memory.hook_since.unwrap_or(now)),
     };
-    let was_read_after = |claim: Time| observed.peers.seen.as_ref().is_some_and(|(at, _)| *at > claim);
-    let (turn, draft) = match (verdict, memory.turn) {
-        (Verdict::Safe, Some(Turn::Claimed(at))) if was_read_after(at) => (Turn::Taken(now), None),
-        (Verdict::Safe, Some(claim @ Turn::Claimed(_))) => (claim, Some(Draft::read(NEEDS))),
-        (Verdict::Safe, _) => (Turn::Claimed(now), Some(Draft::read(NEEDS))),
-        (Verdict::After(event), _) => {
-            let why = format!("the pod is terminating; to protect the quorum, its member serves until {event}");
-            let wait = Draft::wait(Phase::Voter, Reason::PodEnding, why, ASK_INTERVAL);
-            (Turn::Awaited, Some(wait.reading([Need::Peers])))
+    let (purpose, event) = match verdict {
+        Verdict::Safe => {
+            let turn = advance(memory.turn, observed, now);
+            memory.turn = Some(turn);
+            return matches!(turn, Turn::Claimed(_)).then(|| Draft::read(NEEDS));
         }
-        (Verdict::Hopeless, None) => return None,
-        (Verdict::Hopeless, Some(_)) => (Turn::Skipped(now), None),
+        Verdict::Hopeless => {
+            memory.turn = memory.turn.and(Some(Turn::Skipped(now)));
+            return None;
+        }
+        Verdict::After(event) => ("to protect the quorum", event),
+        Verdict::SmootherAfter(event) => ("for a smooth leader change", event),
     };
-    memory.turn = Some(turn);
-    draft
+    memory.turn = Some(Turn::Awaited);
+    let why = format!("the pod is terminating; {purpose}, its member serves until {event}");
+    Some(Draft::wait(Phase::Voter, Reason::PodEnding, why, ASK_INTERVAL).reading([Need::Peers]))
 }
 
-/// The other seats, as a terminating voter sees them.
+/// The next state of a voter that may stop according to its last reading. It takes the turn only after a second one.
+pub(super) fn advance(turn: Option<Turn>, observed: &Observed, now: Time) -> Turn {
+    let was_read_after = |claim: Time| observed.peers.seen.as_ref().is_some_and(|(at, _)| *at > claim);
+    match turn {
+        Some(Turn::Claimed(at)) if was_read_after(at) => Turn::Taken(now),
+        Some(turn @ (Turn::Claimed(_) | Turn::Taken(_))) => turn,
+        Some(Turn::Awaited | Turn::Skipped(_)) | None => Turn::Claimed(now),
+    }
+}
+
+/// Whether a voter may stop although it need not: the members are exactly the wanted voters, and all others stay and are connected.
+pub(super) fn can_be_spared(observed: &Observed, status: &EtcdStatus, workload: Workload, now: Time) -> bool {
+    let Some(queue) = Queue::of(observed, status, workload, now) else {
+        return false;
+    };
+    let (remaining, external) = queue.remaining();
+    let seats = Vec::from_iter(queue.wanted.seats());
+    let is_current = observed.list.fresh(now) == Some(queue.list);
+    let is_complete =
+        seats.iter().all(|seat| queue.list.votes(*seat)) && seats.len() + external == queue.list.members.len();
+    let stays =
+        |seat: &Seat| observed.report_of(*seat, now).is_some() && observed.stop_of(*seat, now) == Stop::Unplanned;
+    let others_stay = remaining.len() + 1 == seats.len() && remaining.iter().all(stays);
+    is_current && is_complete && others_stay && queue.has_mesh(&seats, seats.len())
+}
+
+/// The other seats, as a voter that is to stop sees them.
 struct Queue<'a> {
     observed: &'a Observed,
     status: &'a EtcdStatus,
-    deletion: &'a Deletion,
     list: &'a MemberList,
     wanted: Wanted,
-    hook_since: Time,
     now: Time,
 }
 
 impl<'a> Queue<'a> {
-    /// `None` if this member is not part of a quorum that is meant to last, or has no time left.
-    fn of(
-        observed: &'a Observed,
-        status: &'a EtcdStatus,
-        workload: Workload,
-        memory: &Memory,
-        now: Time,
-    ) -> Option<Self> {
-        let has_quorum = observed.leaderless_since.is_none_or(|at| now.since(at) < ELECTION_TIME);
+    /// `None` if this member is not part of a quorum that is meant to last.
+    fn of(observed: &'a Observed, status: &'a EtcdStatus, workload: Workload, now: Time) -> Option<Self> {
+        let has_quorum = !observed.has_lost_quorum(now);
         (has_quorum && !status.learner && !observed.rollback_hinted).then_some(Self {
             observed,
             status,
-            deletion: (observed.deletion.as_ref()).filter(|it| now.after(TIME_TO_STOP) < it.grace_ends)?,
             list: observed.local_list.as_ref().filter(|list| list.voters().count() > 1)?,
             wanted: workload.seats().filter(|wanted| wanted.0 > 2)?,
-            hook_since: memory.hook_since?,
             now,
         })
     }
 
-    fn judge(&self) -> Verdict {
+    fn judge(&self, hook_since: Time) -> Verdict {
         let (me, voters) = (self.observed.me.seat, self.list.voters().count());
         let (seats, external) = self.remaining();
-        let awaited = |seat: &Seat| *seat != me && !seats.contains(seat) && self.may_return(*seat);
+        let awaited = |seat: &Seat| *seat != me && !seats.contains(seat) && self.may_return(*seat, hook_since);
         let (absent, joining): (Vec<_>, Vec<_>) =
             self.wanted.seats().filter(awaited).partition(|it| self.list.votes(*it));
         let coming = absent.len() + joining.len();
@@ -117,15 +138,17 @@ impl<'a> Queue<'a> {
             };
         }
         if !self.has_mesh(&seats, quorum(voters).saturating_sub(external)) {
-            return self.after_links(&seats, &seats);
+            return self.missing_link(&seats, &seats).map_or(Verdict::Safe, Verdict::After);
         }
-        // A leader change is smooth only while no follower comes or goes, and the leader is connected to all of them.
-        let restarting = Vec::from_iter(absent.into_iter().filter(|seat| !self.is_overdue(*seat)));
-        match self.leads(me) {
-            true if !restarting.is_empty() => self.after_return(&restarting),
-            true => self.after_links(&[me], &seats),
-            false => Verdict::Safe,
+        if !self.leads(me) {
+            return Verdict::Safe;
         }
+        // A leader change is smooth only while no follower is stopping, and the leader is connected to all of them.
+        let stopping = absent.into_iter().find(|seat| self.is_stopping(*seat));
+        let stopped = stopping.map(|seat| format!("{} has stopped", self.pod(seat)));
+        stopped
+            .or_else(|| self.missing_link(&[me], &seats))
+            .map_or(Verdict::Safe, Verdict::SmootherAfter)
     }
 
     /// The seats of the other voters that would keep serving, and the number of such external members. A voter of an unwanted
@@ -151,20 +174,31 @@ impl<'a> Queue<'a> {
         self.list.of(seat).any(|(id, _)| Some(*id) == self.status.leader)
     }
 
-    fn may_return(&self, seat: Seat) -> bool {
-        match self.deletion.absences.get(&seat) {
+    fn may_return(&self, seat: Seat, hook_since: Time) -> bool {
+        let is_busy = self
+            .observed
+            .report_of(seat, self.now)
+            .is_some_and(|report| report.busy);
+        match self
+            .observed
+            .deletion
+            .as_ref()
+            .and_then(|deletion| deletion.absences.get(&seat))
+        {
             None => true,
             Some(Absence::NoPod(since)) => self.now.since(*since) < TIME_TO_RECREATE,
-            Some(Absence::Unready(since)) => since.after(LONG_ABSENCE) > self.hook_since,
+            Some(Absence::Unready(since)) => is_busy || since.after(LONG_ABSENCE) > hook_since,
         }
     }
 
-    fn is_overdue(&self, seat: Seat) -> bool {
-        matches!(self.deletion.absences.get(&seat), Some(Absence::Unready(at)) if self.now.since(*at) >= TIME_TO_RESTART)
+    fn is_stopping(&self, seat: Seat) -> bool {
+        let live = self.observed.live(self.list.cluster, self.now);
+        let responds = self.list.of(seat).any(|(id, _)| live.answering.contains(id));
+        responds && self.observed.stop_of(seat, self.now) != Stop::Unplanned
     }
 
     fn reaches(&self, from: Seat, to: Seat) -> bool {
-        from == to || self.deletion.links.get(&from).is_none_or(|links| links.contains(&to))
+        from == to || self.observed.links.get(&from).is_none_or(|links| links.contains(&to))
     }
 
     /// Whether `size` of these seats all reach each other.
@@ -185,16 +219,14 @@ impl<'a> Queue<'a> {
     }
 
     /// Names the first link between the two groups that is missing, if one is.
-    fn after_links(&self, these: &[Seat], those: &[Seat]) -> Verdict {
+    fn missing_link(&self, these: &[Seat], those: &[Seat]) -> Option<String> {
         let mut pairs = (these.iter()).flat_map(|one| those.iter().flat_map(|other| [(*one, *other), (*other, *one)]));
-        pairs
-            .find(|(from, to)| !self.reaches(*from, *to))
-            .map_or(Verdict::Safe, |(from, to)| {
-                let (from, to) = (self.pod(from), self.pod(to));
-                Verdict::After(format!(
-                    "{from} reaches {to} at its peer URL, which a DNS cache can delay"
-                ))
-            })
+        let (from, to) = pairs.find(|(from, to)| !self.reaches(*from, *to))?;
+        Some(format!(
+            "{} reaches {} at its peer URL, which a DNS cache can delay",
+            self.pod(from),
+            self.pod(to)
+        ))
     }
 
     fn pod(&self, seat: Seat) -> String {

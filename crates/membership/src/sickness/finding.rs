@@ -2,18 +2,22 @@
 
 use muster_reasons::Reason;
 
-use super::{Incident, Signs};
+use super::Signs;
+use super::incident::Incident;
 use crate::advice;
-use crate::timing::{ELECTION_TIME, PROOF_LIFETIME, TIME_TO_STALL, TIME_TO_WITHDRAW};
+use crate::busy::Work;
+use crate::timing::{ELECTION_TIME, TIME_TO_STALL, TIME_TO_WITHDRAW};
 use crate::types::{Me, Time};
 
-/// A fault of the member.
+/// Why the member does not serve, or soon will not.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Finding {
     /// Writes to the volume do not complete.
     DiskStalled,
     /// Writes to the volume fail, with this message.
     DiskFails(String),
+    /// It makes progress with this work.
+    Busy(Work),
     /// It does not serve, and nothing is known about the others.
     Stuck,
     /// It does not serve, and a quorum of the others does.
@@ -39,6 +43,7 @@ impl Finding {
             (Self::DiskFails(why), decided) if decided != Some(Reason::VolumeLockFailed) => {
                 (Reason::VolumeUnreadable, why.clone())
             }
+            (Self::Busy(work), Some(decided)) => return of_work(*work, decided),
             (Self::Stuck, Some(Reason::Serving)) => (
                 Reason::CannotServe,
                 "etcd completes no linearizable read; it is not known whether the other voters serve".into(),
@@ -59,12 +64,35 @@ impl Finding {
     }
 }
 
+fn of_work(work: Work, decided: Reason) -> Option<(Reason, String)> {
+    let (reason, activity) = match work {
+        Work::Defragmenting => (Reason::Defragmenting, "defragmenting its database"),
+        Work::ReceivingSnapshot => (Reason::CatchingUp, "receiving the leader's snapshot"),
+        Work::LoadingSnapshot => (Reason::CatchingUp, "loading the leader's snapshot"),
+        Work::Applying => (Reason::EtcdNotAnswering, "applying a backlog of writes"),
+        Work::ReadingDisk => (Reason::EtcdNotAnswering, "reading its database from the disk"),
+    };
+    let says_more = match decided {
+        Reason::EtcdNotAnswering => true,
+        Reason::Serving => reason != Reason::EtcdNotAnswering,
+        // Only a leader sends a snapshot.
+        Reason::NoQuorum => reason == Reason::CatchingUp,
+        _ => false,
+    };
+    says_more.then(|| {
+        (
+            reason,
+            format!("etcd is busy {activity}, and serves again when it has finished"),
+        )
+    })
+}
+
 pub(super) fn of_disk(signs: &Signs, now: Time) -> Option<Finding> {
     let suffers = signs.has_started
         && signs
             .unserved_since
             .is_some_and(|since| now.since(since) >= TIME_TO_WITHDRAW);
-    let limit = if suffers && !signs.disk.has_copy {
+    let limit = if suffers && signs.disk.copy_bytes.is_none() {
         TIME_TO_WITHDRAW
     } else {
         TIME_TO_STALL
@@ -74,12 +102,24 @@ pub(super) fn of_disk(signs: &Signs, now: Time) -> Option<Finding> {
 }
 
 pub(super) fn of_member(incident: &Incident, signs: &Signs, now: Time) -> Option<Finding> {
+    if signs.is_being_replaced {
+        return None;
+    }
+    // Every start reads and applies, even that of a member that is cut off.
+    let explains = |work: &Work| {
+        signs.leaderless_since.is_none() || matches!(work, Work::ReceivingSnapshot | Work::LoadingSnapshot)
+    };
+    if let Some(work) = incident.work(now).filter(explains) {
+        return Some(Finding::Busy(work));
+    }
     let stuck_for = now.since(incident.stuck_since);
-    match incident.proof(signs, PROOF_LIFETIME, now) {
-        _ if signs.is_being_replaced => None,
+    let proof = signs
+        .proof
+        .and_then(|proof| incident.proof(signs, proof.lifetime(incident.since), now));
+    match proof {
         Some(_) => (stuck_for >= TIME_TO_WITHDRAW).then_some(Finding::Alone {
             has_leader: signs.leaderless_since.is_none(),
         }),
-        None => (signs.has_started && stuck_for >= ELECTION_TIME).then_some(Finding::Stuck),
+        None => (signs.has_started && stuck_for >= ELECTION_TIME + signs.election_slack).then_some(Finding::Stuck),
     }
 }

@@ -3,21 +3,26 @@
 use std::time::Duration;
 
 use super::witnesses::Others;
+use crate::busy::Vitals;
 use crate::quorum::quorum;
-use crate::timing::TIME_TO_WITHDRAW;
-use crate::types::{BirthPhase, Observed, Time};
+use crate::timing::{LONGEST_PROOF_LIFETIME, SHORTEST_PROOF_LIFETIME, TIME_TO_SUSPECT, TIME_TO_WITHDRAW};
+use crate::types::{BirthPhase, Defragmentation, Launcher, Observed, Time};
 
 /// Everything that the rule is based on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Signs {
-    /// Whether the policy permits a restart, and the container is not about to stop anyway.
+    /// Whether the policy permits a restart, the member may have clients, and it is not about to stop anyway.
     pub may_restart: bool,
+    /// Whether etcd's process runs.
+    pub is_running: bool,
     /// Whether this run of etcd has responded to a client as a voter. Until then it is starting, and has no clients.
     pub has_started: bool,
     /// Whether a rollback or a recovery is under way.
     pub is_being_replaced: bool,
     /// The number of voters, or 0 unless this member is one of them.
     pub voters: usize,
+    /// See [`election_slack`](crate::timing::election_slack).
+    pub election_slack: Duration,
     /// Since when etcd has had no leader.
     pub leaderless_since: Option<Time>,
     /// When the first linearizable read after the last successful one was sent.
@@ -32,28 +37,6 @@ pub struct Signs {
     pub other_restarts: Vec<Time>,
 }
 
-/// What an etcd that does not serve is doing.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Vitals {
-    /// When the reading began.
-    pub at: Time,
-    /// `None` if etcd did not respond.
-    pub counters: Option<Counters>,
-    /// Whether etcd uses a CPU or waits for one. `None` if the launcher, which shares its CPU, did not respond.
-    pub is_runnable: Option<bool>,
-}
-
-/// The part of etcd's metrics that shows progress.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Counters {
-    /// The applied raft index.
-    pub applied: u64,
-    /// Whether etcd knows a leader.
-    pub has_leader: bool,
-    /// Whether it is defragmenting, or receiving or applying a snapshot.
-    pub is_busy: bool,
-}
-
 /// The results of small, synced writes to the volume.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DiskProbe {
@@ -61,8 +44,8 @@ pub struct DiskProbe {
     pub pending_since: Option<Time>,
     /// The message, if the last write failed with an error of the device.
     pub failure: Option<String>,
-    /// Whether the volume has the copy of the database that a defragmentation writes.
-    pub has_copy: bool,
+    /// The size of the copy that a defragmentation writes, if the volume has one.
+    pub copy_bytes: Option<u64>,
 }
 
 /// A proof that a quorum of the other voters served at some moment after `asked_at`.
@@ -76,7 +59,21 @@ pub struct Proof {
     pub is_relayed: bool,
 }
 
+impl Proof {
+    /// How long it counts for the seat's message, in trouble that began at `since`.
+    #[must_use]
+    pub fn lifetime(&self, since: Time) -> Duration {
+        self.asked_at
+            .since(since)
+            .clamp(SHORTEST_PROOF_LIFETIME, LONGEST_PROOF_LIFETIME)
+    }
+}
+
 impl DiskProbe {
+    pub(super) fn hangs(&self, now: Time) -> bool {
+        self.pending_for(now) >= TIME_TO_SUSPECT
+    }
+
     pub(super) fn pending_for(&self, now: Time) -> Duration {
         now.since(self.pending_since.unwrap_or(now))
     }
@@ -91,7 +88,11 @@ impl Signs {
             self.unserved_since = Some(now);
         }
         self.has_started = has_started;
-        self.may_restart = is_enabled && !observed.container_ends && observed.disk.tombstone.is_none();
+        self.is_running = observed.launcher == Launcher::Running;
+        self.election_slack = observed.election_slack;
+        let stops_anyway = observed.container_ends || observed.disk.tombstone.is_some();
+        let has_clients = !observed.defragmentation.is_some_and(Defragmentation::is_under_way);
+        self.may_restart = is_enabled && has_clients && !stops_anyway;
         self.leaderless_since = observed.leaderless_since;
         let own = observed.disk.wal;
         // A seat reads the record all through an outage, and hardly ever while it serves.

@@ -3,6 +3,7 @@
 use muster_reasons::Reason;
 
 use super::*;
+use crate::busy::{Counters, Process, Vitals, Work};
 use crate::leader_change::RaftStatus;
 use crate::types::{ClusterId, EtcdStatus, Identity, Me, Member, MemberList, Observed, Reading, Seat};
 
@@ -18,17 +19,23 @@ fn stuck(millis: u64) -> Signs {
     let counters = Counters {
         applied: 7,
         has_leader: true,
-        is_busy: false,
+        commits: 3,
+        long_work: None,
     };
     Signs {
         may_restart: true,
+        is_running: true,
         has_started: true,
         voters: 3,
         unserved_since: Some(at(0)),
         vitals: Some(Vitals {
             at: at(millis),
             counters: Some(counters),
-            is_runnable: Some(false),
+            process: Some(Process {
+                is_active: false,
+                page_reads: 0,
+            }),
+            copy_bytes: None,
         }),
         proof: Some(Proof {
             asked_at: at(millis),
@@ -41,6 +48,10 @@ fn stuck(millis: u64) -> Signs {
 
 fn vitals(signs: &mut Signs) -> &mut Vitals {
     signs.vitals.as_mut().unwrap()
+}
+
+fn process(signs: &mut Signs) -> &mut Process {
+    vitals(signs).process.as_mut().unwrap()
 }
 
 fn counters(signs: &mut Signs) -> &mut Counters {
@@ -81,10 +92,64 @@ fn a_stuck_member_leaves_the_service_and_is_restarted_once() {
 
 #[test]
 fn a_busy_cpu_does_not_excuse_a_member_without_a_leader_or_a_disk() {
-    let cut_off = steps(|signs, _| (vitals(signs).is_runnable, counters(signs).has_leader) = (Some(true), false));
+    let cut_off = steps(|signs, millis| {
+        *process(signs) = Process {
+            is_active: true,
+            page_reads: millis,
+        };
+        counters(signs).commits = millis;
+        counters(signs).has_leader = false;
+    });
     assert_eq!(cut_off[1..], [(5_000, KILL)]);
-    let hung = steps(|signs, _| (vitals(signs).is_runnable, signs.disk.pending_since) = (Some(true), Some(at(1_000))));
-    assert_eq!(hung[1..], [(5_000, Step::Restart { disk_hangs: true })]);
+    let hung = steps(|signs, millis| {
+        *process(signs) = Process {
+            is_active: true,
+            page_reads: millis / 3_000,
+        };
+        signs.disk.pending_since = Some(at(1_000));
+    });
+    assert_eq!(hung[1..], [(10_000, Step::Restart { disk_hangs: true })]);
+}
+
+/// The steps after the withdrawal, if the disk is frozen until `thaw`, and etcd needs 2 s more to serve.
+fn frozen_until(thaw: u64, election_seconds: u64) -> Vec<(u64, Step)> {
+    let mut taken = steps(|signs, millis| {
+        signs.election_slack = crate::timing::election_slack(Duration::from_secs(election_seconds));
+        signs.disk.pending_since = (millis < thaw).then_some(at(0));
+        signs.unserved_since = (millis < thaw + 2_000).then_some(at(0));
+    });
+    taken.retain(|(_, step)| *step != Step::Withdraw);
+    taken
+}
+
+#[test]
+fn a_short_freeze_costs_no_restart_and_a_longer_one_ends_with_the_thaw() {
+    let restart = Step::Restart { disk_hangs: true };
+    assert_eq!(frozen_until(9_000, 1), []);
+    assert_eq!(
+        frozen_until(12_000, 1),
+        [(10_000, restart), (12_000, Step::FinishRestart)]
+    );
+}
+
+#[test]
+fn the_thresholds_follow_a_raised_election_timeout() {
+    assert_eq!(frozen_until(27_000, 10), []);
+    assert_eq!(
+        restarts(|signs, _| signs.election_slack = Duration::from_secs(18)),
+        [23_000]
+    );
+}
+
+#[test]
+fn work_that_shows_no_progress_is_an_excuse_for_five_minutes() {
+    let silent = restarts(|signs, millis| match millis {
+        ..2_000 => counters(signs).long_work = Some(Work::Defragmenting),
+        _ => vitals(signs).counters = None,
+    });
+    let deadlocked = restarts(|signs, _| counters(signs).long_work = Some(Work::LoadingSnapshot));
+    let spinning = restarts(|signs, _| process(signs).is_active = true);
+    assert_eq!([silent, deadlocked, spinning], [[304_750], [304_750], [302_000]]);
 }
 
 #[test]
@@ -102,7 +167,7 @@ fn a_member_without_a_leader_and_without_peers_needs_no_examination() {
 #[test]
 fn nothing_is_restarted_without_need_or_without_proof() {
     type Change = fn(&mut Signs, u64);
-    let cases: [(&str, Change); 16] = [
+    let cases: [(&str, Change); 19] = [
         ("turned off", |signs, _| signs.may_restart = false),
         ("starting", |signs, _| {
             (signs.has_started, signs.leaderless_since) = (false, Some(at(0)))
@@ -121,17 +186,27 @@ fn nothing_is_restarted_without_need_or_without_proof() {
             signs.unserved_since = Some(at(millis - millis % 4_500))
         }),
         ("catching up", |signs, millis| counters(signs).applied = millis / 4_500),
-        ("defragmenting, then silent", |signs, millis| match millis {
-            ..2_000 => counters(signs).is_busy = true,
-            _ => vitals(signs).counters = None,
+        ("one long batch", |signs, millis| counters(signs).commits = millis),
+        ("a cold cache", |signs, millis| process(signs).page_reads = millis),
+        ("receiving a snapshot", |signs, _| {
+            counters(signs).long_work = Some(Work::ReceivingSnapshot)
         }),
-        ("a copy of the database", |signs, _| {
-            (vitals(signs).counters, signs.disk.has_copy) = (None, true)
+        ("loading it, then silent", |signs, millis| {
+            process(signs).is_active = true;
+            match millis {
+                ..2_000 => counters(signs).long_work = Some(Work::LoadingSnapshot),
+                _ => vitals(signs).counters = None,
+            }
+        }),
+        ("a growing copy of the database", |signs, millis| {
+            vitals(signs).counters = None;
+            vitals(signs).copy_bytes = Some(millis / 240_000);
         }),
         ("mostly starved", |signs, millis| {
-            vitals(signs).is_runnable = Some(millis % 3_000 < 1_500)
+            process(signs).is_active = millis % 3_000 < 1_500;
+            counters(signs).applied = millis / 240_000;
         }),
-        ("a starved launcher", |signs, _| vitals(signs).is_runnable = None),
+        ("a starved launcher", |signs, _| vitals(signs).process = None),
         ("never examined", |signs, _| signs.vitals = None),
         ("another member's clients", |signs, _| {
             signs.other_restarts = vec![Time(START - 3_000)]
@@ -241,11 +316,30 @@ fn a_lost_quorum_is_reported_only_while_the_others_are_not_known_to_serve() {
     });
     assert_eq!(
         until_a_minute,
-        [(3_000, Reason::CannotServe), (90_250, Reason::NoQuorum)]
+        [(3_000, Reason::CannotServe), (120_250, Reason::NoQuorum)]
     );
     assert_eq!(
         reports(Reason::Serving, |signs, _| signs.proof = None),
         [(5_000, Reason::CannotServe)]
+    );
+}
+
+#[test]
+fn the_status_names_the_work_of_a_busy_member() {
+    let from_a_minute = |decided, work| {
+        reports(decided, |signs, millis| {
+            process(signs).page_reads = millis / 60_000;
+            counters(signs).long_work = (millis >= 60_000).then_some(work);
+        })
+        .pop()
+    };
+    assert_eq!(
+        from_a_minute(Reason::EtcdNotAnswering, Work::Defragmenting),
+        Some((60_000, Reason::Defragmenting))
+    );
+    assert_eq!(
+        from_a_minute(Reason::NoQuorum, Work::LoadingSnapshot),
+        Some((60_000, Reason::CatchingUp))
     );
 }
 

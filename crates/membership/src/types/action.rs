@@ -118,6 +118,8 @@ pub enum Action {
     /// Stop the local etcd gracefully: it finishes its requests and tells its clients to reconnect. It votes until it
     /// exits.
     End,
+    /// Stop the local etcd gracefully, so that it starts again with its client ports closed to other pods.
+    RestartWithoutClients,
     /// Remove a member.
     Remove {
         /// The member.

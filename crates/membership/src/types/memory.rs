@@ -19,6 +19,8 @@ pub struct LearnerWatch {
     pub since: Time,
     /// When its agent last reported a size above zero.
     pub heard: Option<Time>,
+    /// When its agent last reported that it is busy.
+    pub busy_at: Option<Time>,
     /// How often the size has shrunk, which means that the snapshot transfer restarted.
     pub anew: u8,
     /// Its seat's join attempts, including this one, as its agent last reported.
@@ -89,7 +91,7 @@ pub struct OrderWatch {
     pub silent_since: Option<Time>,
 }
 
-/// The progress of a terminating voter towards its turn to stop.
+/// The progress of a voter towards its turn to stop.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Turn {
     /// It keeps serving. The agent reports this state, and only this one, as [`Stop::AwaitsTurn`](crate::Stop::AwaitsTurn).
@@ -126,7 +128,7 @@ pub struct Memory {
     pub ended_for_successor: bool,
     /// Since when the preStop hook has been waiting.
     pub hook_since: Option<Time>,
-    /// This voter's turn to stop, while the hook waits.
+    /// This voter's turn to stop, while the hook waits or a defragmentation is requested.
     pub turn: Option<Turn>,
     /// The current wait, for the backoff.
     pub wait: Option<Wait>,

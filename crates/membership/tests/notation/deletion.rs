@@ -1,42 +1,54 @@
-//! The lines about the deletion of the pod.
+//! The lines about stopping in turn.
 //!
 //! ```text
 //! grace: 120 | none                        the pod is deleted, and has this many seconds from now
 //! absent: 2 unready for 5s | 2 no pod for 5s
 //! links: 0 to 1 2                          the seats that the etcd of seat 0 has reached
-//! pod 0: …, awaits its turn | claims its turn
+//! pod 0: …, awaits its turn | claims its turn | busy
+//! defragmentation: requested | restarting | running | finished | none
 //! ```
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use muster_membership::{Absence, Deletion, Observed, Seat, Time};
+use muster_membership::{Absence, Defragmentation, Deletion, Observed, Seat, Time};
 
 use super::parse::{number, since};
 
 /// Applies one line.
 pub(super) fn change(o: &mut Observed, key: &str, value: &str, now: Time) -> Result<(), String> {
+    if key == "defragmentation" {
+        o.defragmentation = match value {
+            "requested" => Some(Defragmentation::Requested),
+            "restarting" => Some(Defragmentation::Restarting),
+            "running" => Some(Defragmentation::Running),
+            "finished" => Some(Defragmentation::Finished),
+            "none" => None,
+            _ => return Err(format!("`{value}` is no stage of a defragmentation")),
+        };
+        return Ok(());
+    }
     if key == "grace" {
+        o.links.clear();
         o.deletion = (value != "none")
             .then(|| number(value))
             .transpose()?
             .map(|seconds| Deletion {
                 grace_ends: now.after(Duration::from_secs(seconds)),
                 absences: BTreeMap::new(),
-                links: BTreeMap::new(),
             });
         return Ok(());
     }
-    let deletion = o.deletion.as_mut().ok_or("`grace` comes first")?;
+    let deletion = o.deletion.as_mut().ok_or("`grace` comes first");
     let (seat, rest) = value.split_once(' ').ok_or("a seat comes first")?;
     let seat = Seat(number(seat)?);
     if let Some(time) = rest.strip_prefix("unready ") {
-        deletion.absences.insert(seat, Absence::Unready(since(time, now)?));
+        deletion?.absences.insert(seat, Absence::Unready(since(time, now)?));
     } else if let Some(time) = rest.strip_prefix("no pod ") {
-        deletion.absences.insert(seat, Absence::NoPod(since(time, now)?));
+        deletion?.absences.insert(seat, Absence::NoPod(since(time, now)?));
     } else {
         let links = rest.split(' ').skip(1).map(|to| number(to).map(Seat));
-        deletion.links.insert(seat, links.collect::<Result<_, _>>()?);
+        o.links.insert(seat, links.collect::<Result<_, _>>()?);
     }
     Ok(())
 }

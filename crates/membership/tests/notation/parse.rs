@@ -228,6 +228,7 @@ fn report(has_data: bool) -> AgentReport {
         uptime_seconds: None,
         slow_disk: false,
         stop: Stop::Unplanned,
+        busy: false,
     }
 }
 
@@ -251,6 +252,7 @@ pub(super) fn peer(value: &str) -> Result<Peer, String> {
             }
             "awaits its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::AwaitsTurn,
             "claims its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::Imminent,
+            "busy" => agent.get_or_insert_with(|| report(true)).busy = true,
             "slow disk" => agent.get_or_insert_with(|| report(true)).slow_disk = true,
             "agent cut off" => {
                 agent = Some(AgentReport {

@@ -6,6 +6,7 @@ mod migration;
 mod names;
 mod orders;
 mod recovery;
+mod restarts;
 
 use std::collections::BTreeSet;
 
@@ -135,6 +136,7 @@ impl Seen<'_> {
             }
             Action::ReleaseHook { left } => self.release(*left, before),
             Action::End => self.end(),
+            Action::RestartWithoutClients => self.restart_without_clients(),
             Action::RestartLearner => self.restart_learner(),
         }
     }
@@ -209,16 +211,6 @@ impl Seen<'_> {
             .filter(|(id, x)| **id != target && !x.learner && x.seat.is_some_and(|s| s.0 < wanted))
             .any(|(id, _)| self.answers(*id, list.cluster));
         ensure(!answers || wanted_voter, "no live voter of a wanted seat remains")
-    }
-
-    /// Invariants 3 and 7: etcd has never served, and no agent can be promoting it.
-    fn restart_learner(&self) -> Result<(), String> {
-        let o = self.o;
-        let start = o.first_start.ok_or("it is not a new learner")?;
-        ensure(start.stalled && start.at.0 + 3_000 > NOW.0, "not stalled, or too old")?;
-        ensure(o.local.seen.is_none(), "it has responded")?;
-        ensure(o.launcher == Launcher::Running, "it does not run")?;
-        ensure(o.disk.wal.is_some() && !o.container_ends, "it would not resume")
     }
 
     /// Only for a running voter, and only while no learner may be comparing member lists.

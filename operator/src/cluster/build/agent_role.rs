@@ -45,7 +45,7 @@ fn rules(cluster: &DesiredCluster) -> Vec<PolicyRule> {
         rule(
             "",
             &["configmaps"],
-            &["get", "create", "update", "patch"],
+            &["get", "list", "watch", "create", "update", "patch"],
             &[&cluster.spec.names.birth_record()],
         ),
         // Only `create`: an agent must not change the Events of others.

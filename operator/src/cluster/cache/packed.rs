@@ -4,6 +4,7 @@
 use std::marker::PhantomData;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use muster_api::protocol::names::QUORUM_CHECK_PREFIX;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -47,7 +48,9 @@ pub(super) fn trim(metadata: &mut ObjectMeta) {
     metadata.resource_version = None;
     if let Some(annotations) = &mut metadata.annotations {
         annotations.remove("kubectl.kubernetes.io/last-applied-configuration");
+        annotations.retain(|name, _| !name.starts_with(QUORUM_CHECK_PREFIX));
     }
+    metadata.annotations.take_if(|annotations| annotations.is_empty());
 }
 
 #[cfg(test)]

@@ -22,6 +22,7 @@ use crate::k8s::diagnose::Obstacle;
 mod agents;
 mod clocks;
 mod database;
+mod defragmentation;
 mod disks;
 mod image;
 mod placement;
@@ -359,7 +360,7 @@ impl<'a> HealthInput<'a> {
             SizeStep::Hibernate => (Phase::Hibernating, Reason::Hibernating),
             SizeStep::Wake => (Phase::Waking, Reason::Waking),
             SizeStep::Rescue => (Phase::Rescuing, Reason::Rescuing),
-            SizeStep::Keep => return self.settling(),
+            SizeStep::Keep => return self.settling().or_else(|| self.defragmentation()),
         };
         Some(Progress {
             phase,

@@ -280,3 +280,21 @@ tests:
   - series: grpc_server_handled_total{job="muster-etcd", namespace="shop", cluster="db", pod="db-0", grpc_service="etcdserverpb.Cluster", grpc_method="MemberPromote", grpc_type="unary", grpc_code="FailedPrecondition"}
     values: _x7 0+10x7 70x44
   promql_expr_test: *quiet
+
+- name: a long defragmentation, and a fragmented file that is far from its quota
+  interval: 1m
+  input_series:
+  - series: muster_operator_leading{job="muster-operator"}
+    values: 1x30
+  - series: muster_agent_seat{job="muster-agent", namespace="shop", cluster="db", pod="db-0", phase="Voter", reason="Defragmenting"}
+    values: 1x30
+  - series: etcd_server_quota_backend_bytes{job="muster-etcd", namespace="shop", cluster="db", pod="db-1"}
+    values: 8000000000x30
+  - series: etcd_mvcc_db_total_size_in_bytes{job="muster-etcd", namespace="shop", cluster="db", pod="db-1"}
+    values: 2000000000x30
+  - series: etcd_mvcc_db_total_size_in_use_in_bytes{job="muster-etcd", namespace="shop", cluster="db", pod="db-1"}
+    values: 500000000x30
+  promql_expr_test:
+  - expr: ALERTS
+    eval_time: 25m
+    exp_samples: []

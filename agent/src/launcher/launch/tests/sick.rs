@@ -4,16 +4,16 @@ use super::*;
 
 #[tokio::test]
 async fn a_sick_etcd_is_killed_unless_its_disk_hangs_and_the_container_stays() {
-    for (disk_hangs, code) in [(false, None), (true, Some(9))] {
+    for (manner, code) in [(StopManner::AtOnce, None), (StopManner::Unhurried, Some(9))] {
         let pod = Pod::new();
         let agent = pod.agent();
         pod.start_with_trap(&agent, "exit 9").await;
-        agent.launcher.send_restart(1, disk_hangs).unwrap();
+        agent.launcher.send_restart(1, manner).unwrap();
         let state = wait(&agent, |state| state.phase == LauncherPhase::AwaitingPlan).await;
         assert_eq!(state.last_exit.unwrap().code, code);
         // A late order spares the next run, whose exit is handled as usual.
         pod.start_until_exit(&agent, 2).await;
-        agent.launcher.send_restart(1, false).unwrap();
+        agent.launcher.send_restart(1, StopManner::AtOnce).unwrap();
         agent.launcher.send_drain(true).unwrap();
         pod.readiness.clone().wait_for(|now| now.draining).await.unwrap();
         pod.exit_with("3");

@@ -25,11 +25,13 @@ use muster_membership::Time;
 use self::compaction::Compaction;
 use self::compaction::plan::Finding;
 use self::defrag::Defrag;
+use self::defrag::orders::Orders;
 use self::room::Room;
 use super::task::Task;
 use crate::kubernetes::events::SeatEvent;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
+use crate::socket::server::DefragRequest;
 
 /// The tasks that free space in the database.
 #[derive(Debug)]
@@ -38,6 +40,7 @@ pub(crate) struct Space {
     room: Room,
     compaction: Compaction,
     defrag: Defrag,
+    pub(crate) orders: Orders,
     /// Whether there is an alarm that this agent may disarm.
     quota_alarm: Task<bool>,
     /// The etcd options, which hold the quota if etcd does not report it.
@@ -54,11 +57,13 @@ impl Space {
     /// The etcd options cannot be parsed.
     pub(super) fn start(ctx: &Arc<Context>) -> anyhow::Result<Self> {
         let options = ctx.config.options()?;
+        let orders = Orders::start(ctx);
         Ok(Self {
             ctx: ctx.clone(),
             room: Room::new(ctx, options.clone()),
             compaction: Compaction::start(ctx, &options),
-            defrag: Defrag::start(ctx, options.clone()),
+            defrag: Defrag::start(ctx, options.clone(), orders.clone()),
+            orders,
             quota_alarm: Task::spawn(|full| quota_alarm::disarm(ctx.clone(), options.clone(), full)),
             options,
             nearly_full: false,
@@ -79,6 +84,7 @@ impl Space {
             comes_first,
             self.compaction.outcome().finding == Some(Finding::Full),
         );
+        self.orders.update(&self.ctx, view);
         self.quota_alarm.set(self.leads_full && comes_first.is_none());
     }
 
@@ -130,6 +136,12 @@ impl Space {
     /// The Event for an early compaction that has just finished.
     pub(crate) fn compaction_event(&self, now: Time) -> Option<SeatEvent> {
         self.compaction.event(now)
+    }
+
+    /// Defragments the local member in the background, after letting its clients go.
+    pub(crate) fn defragment_locally(&self, request: DefragRequest) {
+        let ctx = self.ctx.clone();
+        tokio::spawn(async move { request.send(defrag::local::defragment(&ctx).await) });
     }
 
     /// Describes the running or pending defragmentation; empty if there is none.

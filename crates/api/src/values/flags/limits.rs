@@ -38,6 +38,11 @@ pub const OLD_CATCH_UP_ENTRIES: EtcdLimit = EtcdLimit {
     flag: "--experimental-snapshot-catchup-entries",
     ..CATCH_UP_ENTRIES
 };
+/// Milliseconds without a heartbeat after which a follower campaigns.
+pub const ELECTION_TIMEOUT: EtcdLimit = EtcdLimit {
+    flag: "--election-timeout",
+    default: super::ELECTION,
+};
 /// WAL files that stay although they are no longer needed.
 pub const MAX_WALS: EtcdLimit = EtcdLimit {
     flag: "--max-wals",

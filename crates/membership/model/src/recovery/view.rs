@@ -156,6 +156,7 @@ impl World {
             let in_record = !self.record.formed && volume.claim == self.record.cluster;
             let claims = volume.claim > 0 && (volume.claim != self.record.abandoned || in_record);
             let report = AgentReport {
+                busy: false,
                 has_data: volume.data > 0 || claims,
                 snapshot_bytes: 0,
                 join_attempts: 0,

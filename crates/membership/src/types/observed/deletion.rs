@@ -1,6 +1,6 @@
-//! What an agent observes only while its pod is being deleted, in order to stop in turn.
+//! What an agent observes only while its member is to stop in turn: because its pod is deleted, or for a defragmentation.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use crate::types::ids::{Seat, Time};
 
@@ -11,8 +11,27 @@ pub struct Deletion {
     pub grace_ends: Time,
     /// The other seats that are known to have no ready pod.
     pub absences: BTreeMap<Seat, Absence>,
-    /// For each seat, the seats that its etcd has reached at their peer URLs. A seat whose agent cannot tell is left out.
-    pub links: BTreeMap<Seat, BTreeSet<Seat>>,
+}
+
+/// The stage of a defragmentation for which the member first lets its clients go.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Defragmentation {
+    /// It waits for its turn, and for the drain.
+    Requested,
+    /// etcd was told to stop, and the next one will turn clients away.
+    Restarting,
+    /// That etcd starts, defragments or catches up.
+    Running,
+    /// The pod is becoming ready again.
+    Finished,
+}
+
+impl Defragmentation {
+    /// Whether the member takes no clients.
+    #[must_use]
+    pub fn is_under_way(self) -> bool {
+        matches!(self, Self::Restarting | Self::Running)
+    }
 }
 
 /// Why a seat has no ready pod.

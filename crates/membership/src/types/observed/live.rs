@@ -53,13 +53,13 @@ impl Observed {
         }
     }
 
-    /// Like [`Self::live`], but a member of a wanted seat does not count toward the quorum if its pod is terminating:
-    /// it is about to go down for a while. A member of an unwanted seat still counts, because its own removal gets a
+    /// Like [`Self::live`], but a member of a wanted seat does not count toward the quorum if it is about to stop
+    /// for a while. A member of an unwanted seat still counts, because its own removal gets a
     /// quorum check.
     #[must_use]
     pub(crate) fn staying(&self, list: &MemberList, wanted: Wanted, now: Time) -> Live {
         self.live_without(list, now, |seat| {
-            wanted.wants(seat) && self.pod_is_terminating(seat, now)
+            wanted.wants(seat) && self.stop_of(seat, now) != Stop::Unplanned
         })
     }
 

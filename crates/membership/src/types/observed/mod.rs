@@ -7,9 +7,10 @@ mod members;
 mod reading;
 mod rollback;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-pub use deletion::{Absence, Deletion, Stop};
+pub use deletion::{Absence, Defragmentation, Deletion, Stop};
 pub(crate) use demand::Demand;
 pub use demand::{Order, Wanted, Workload};
 pub use live::Live;
@@ -17,6 +18,7 @@ pub use members::{Member, MemberList};
 pub use reading::{Freshness, Reading, Unread};
 pub use rollback::{Preparation, Prepared, Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState};
 
+use crate::timing::ELECTION_TIME;
 use crate::types::action::Action;
 use crate::types::ids::{ClusterId, MemberId, Seat, Time};
 
@@ -226,6 +228,8 @@ pub struct AgentReport {
     pub slow_disk: bool,
     /// Whether its etcd is about to stop.
     pub stop: Stop,
+    /// Whether its etcd is [busy](crate::busy), and so will serve again by itself.
+    pub busy: bool,
 }
 
 /// Another seat's pod.
@@ -319,6 +323,13 @@ pub struct Observed {
     pub container_ends: bool,
     /// The pod's deletion, while the hook waits. `None` if only the container stops, or no pod can replace this one.
     pub deletion: Option<Deletion>,
+    /// The local member's long defragmentation.
+    pub defragmentation: Option<Defragmentation>,
+    /// While this member seeks a turn: for each seat, the seats that its etcd has reached at their peer URLs. A seat whose agent
+    /// cannot tell is left out.
+    pub links: BTreeMap<Seat, BTreeSet<Seat>>,
+    /// See [`election_slack`](crate::timing::election_slack).
+    pub election_slack: Duration,
     /// The seat's volume.
     pub disk: Disk,
     /// The etcd container.
@@ -405,6 +416,13 @@ impl Observed {
         self.known_record().is_some_and(|birth| !birth.joins.is_empty())
     }
 
+    /// Whether the local etcd has lacked a leader for longer than an election takes.
+    #[must_use]
+    pub fn has_lost_quorum(&self, now: Time) -> bool {
+        self.leaderless_since
+            .is_some_and(|since| now.since(since) >= ELECTION_TIME + self.election_slack)
+    }
+
     /// Whether the leader is an external member, which has no agent.
     pub(crate) fn has_external_leader(&self, status: &EtcdStatus) -> bool {
         let members = self.local_list.as_ref().map(|list| &list.members);
@@ -421,6 +439,9 @@ impl Observed {
             hook_waits: false,
             container_ends: false,
             deletion: None,
+            defragmentation: None,
+            links: BTreeMap::new(),
+            election_slack: Duration::ZERO,
             disk: Disk::default(),
             launcher: Launcher::Absent,
             lacks_etcdutl: false,

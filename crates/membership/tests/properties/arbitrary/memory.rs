@@ -74,6 +74,7 @@ pub(crate) fn memory() -> impl Strategy<Value = Memory> {
                             progress,
                             since,
                             heard,
+                            busy_at: None,
                             anew,
                             join_attempts: c.up_to(9).into(),
                         },

@@ -36,6 +36,7 @@ impl Choices<'_> {
             uptime_seconds: Some(self.up_to(4).into()),
             slow_disk: self.rarely(4),
             stop: Stop::Unplanned,
+            busy: false,
             learner_places: if self.rarely(2) { LEARNER_PLACES } else { 1 },
             beyond_3_5: !self.rarely(4),
             downgrades: self.rarely(8),

@@ -49,6 +49,7 @@ pub(crate) fn name(action: &Action) -> &'static str {
         Action::BeginRecovery => "BeginRecovery",
         Action::ClaimBirth { .. } => "ClaimBirth",
         Action::ClaimRecovery { .. } => "ClaimRecovery",
+        Action::RestartWithoutClients => "RestartWithoutClients",
         Action::End => "End",
         Action::EndForSuccessor => "EndForSuccessor",
         Action::KeepDatabase => "KeepDatabase",

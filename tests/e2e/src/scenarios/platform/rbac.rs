@@ -43,7 +43,7 @@ const THEIRS: &str = "theirs";
 
 /// The permissions of an agent's token: a resource, its names if they are restricted, and the verbs.
 const OF_AGENT: &[&str] = &[
-    "configmaps [demo-birth] [create get patch update]",
+    "configmaps [demo-birth] [create get list patch update watch]",
     "endpointslices.discovery.k8s.io [] [get list watch]",
     "etcdclusters.etcd.etcd.io [demo] [get]",
     "etcdclusters.etcd.etcd.io/status [demo] [patch]",

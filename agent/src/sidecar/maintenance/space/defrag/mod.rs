@@ -5,6 +5,8 @@
 //!                                                                   └─▶ leadership transfer ──▶ the new leader's agent continues
 //! ```
 //!
+//! A large database would block its clients for too long. Its own agent gets one of the [`orders`], and does the work in [`local`].
+//!
 //! During a leadership transfer etcd drops a write that a follower forwards, and the client learns of that after 7 s. A
 //! leader that is defragmented stays the leader, and blocks all writes meanwhile.
 //!
@@ -18,6 +20,8 @@
 //! happen with a full database, for which a quorum is enough. Both still append to their WALs, which is all that Raft needs.
 
 mod full;
+pub(super) mod local;
+pub(super) mod orders;
 pub(super) mod plan;
 mod routine;
 pub(super) mod step;
@@ -35,10 +39,11 @@ use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
+use self::orders::Orders;
 use self::plan::{Defragmenter, INITIAL_DELAY};
 use self::step::{Activity, BATCH, Batch, DefragStep, INTERVAL, Scene};
 use super::members::{self, Member, RESPONSE_TIMEOUT};
-use crate::etcd::{DatabaseUsage, Failure};
+use crate::etcd::DatabaseUsage;
 use crate::sidecar::context::Context;
 use crate::sidecar::maintenance::followers::Followers;
 use crate::sidecar::maintenance::task::Task;
@@ -61,11 +66,12 @@ pub(super) struct Defrag {
 }
 
 impl Defrag {
-    pub(super) fn start(ctx: &Arc<Context>, options: Vec<String>) -> Self {
+    pub(super) fn start(ctx: &Arc<Context>, options: Vec<String>, orders: Orders) -> Self {
         let (sender, step) = watch::channel(DefragStep::Idle);
         let worker = |input| DefragWorker {
             ctx: ctx.clone(),
             options,
+            orders,
             input,
             step: sender,
             plan: Defragmenter::default(),
@@ -113,6 +119,7 @@ struct DefragWorker {
     ctx: Arc<Context>,
     /// The etcd options, which are the same for all members.
     options: Vec<String>,
+    orders: Orders,
     input: watch::Receiver<DefragInput>,
     step: watch::Sender<DefragStep>,
     plan: Defragmenter,
@@ -163,15 +170,19 @@ impl DefragWorker {
             if is_new && !step.message().is_empty() {
                 tracing::info!("{}", step.message());
             }
-            let outcome = self.take(&step, &members).await.map_err(|error| error.to_string());
+            let outcome = self.take(&step, &scene).await.map_err(|error| format!("{error:#}"));
             self.plan.record(&scene, &step, outcome, self.ctx.now());
             // A wait can last for days, and must not keep the disk busy.
-            let rest = 20 * took * u32::from(matches!(step, DefragStep::Wait(_)));
+            let rest = if let DefragStep::Wait(_) = step {
+                20 * took
+            } else {
+                Duration::ZERO
+            };
             return Some(step.pause(scene.is_full()).max(rest));
         }
     }
 
-    async fn take(&mut self, step: &DefragStep, members: &[Member]) -> Result<Option<DatabaseUsage>, Failure> {
+    async fn take(&mut self, step: &DefragStep, scene: &Scene<'_>) -> anyhow::Result<Option<DatabaseUsage>> {
         match step {
             DefragStep::Recount(_) => self.ctx.etcd.recount(&self.ctx.local_url()).await?,
             DefragStep::Measure => {
@@ -184,8 +195,8 @@ impl DefragWorker {
             }
             DefragStep::TransferLeadership => Followers::new(&self.ctx).transfer_leadership().await?,
             DefragStep::Defragment(id, _) => {
-                if let Some(member) = members.iter().find(|member| member.id == *id) {
-                    return self.defragment(member).await;
+                if let Some(member) = scene.members.iter().find(|member| member.id == *id) {
+                    return self.defragment(member, scene).await;
                 }
             }
             DefragStep::Idle | DefragStep::Inspect | DefragStep::Wait(_) | DefragStep::Futile => {}
@@ -193,8 +204,14 @@ impl DefragWorker {
         Ok(None)
     }
 
-    async fn defragment(&self, member: &Member) -> Result<Option<DatabaseUsage>, Failure> {
-        self.ctx.etcd.defragment(&member.url).await?;
+    async fn defragment(&self, member: &Member, scene: &Scene<'_>) -> anyhow::Result<Option<DatabaseUsage>> {
+        if !scene.moves_clients_of(member) {
+            self.ctx.etcd.defragment(&member.url).await?;
+        } else if member.id == scene.me {
+            local::defragment(&self.ctx).await?;
+        } else {
+            self.orders.give(&self.ctx, member).await?;
+        }
         let status = self.ctx.etcd.status(&member.url, RESPONSE_TIMEOUT).await.ok();
         let usage = status.map(|status| status.usage.with_options(&self.options));
         let (before, after) = (member.usage().size >> 20, usage.map(|usage| usage.size >> 20));

@@ -1,11 +1,10 @@
 //! Decides the next step of defragmentation. No I/O and no clock. The rules are in [`super::routine`] for a cluster that
 //! takes writes, and in [`super::full`] for one that refuses them.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use muster_api::values::version::defragmentation_defect;
-use muster_membership::{MemberId, Time};
+use muster_membership::Time;
 
 use super::super::members::Member;
 use super::full::Attempts;
@@ -23,8 +22,7 @@ const FAILURE_BACKOFF: Duration = Duration::from_secs(3_600);
 /// The state from one decision to the next.
 #[derive(Debug, Clone, Default)]
 pub(in super::super) struct Defragmenter {
-    /// When this agent last defragmented each member. For the local member, a leadership transfer counts too.
-    turns: BTreeMap<MemberId, Time>,
+    history: routine::History,
     /// The end of the last defragmentation, and the time that it took.
     last: Option<(Time, Duration)>,
     /// The time and the error of the last step if it failed, and the number of failures before it.
@@ -39,7 +37,7 @@ impl Defragmenter {
             self.attempts.choose(scene)
         } else {
             self.attempts = Attempts::default();
-            routine::choose(scene, &self.turns)
+            routine::choose(scene, &self.history)
         };
         let due = match chosen {
             Ok(due) => due,
@@ -74,9 +72,11 @@ impl Defragmenter {
         let can_lead =
             |it: &Member| it.id != scene.me && !it.learner && it.follows(scene.me) && it.usage().has_headroom();
         let may_transfer = !full || self.failure.is_none() && scene.members.iter().any(can_lead);
-        match due.id == scene.me && !brief && may_transfer {
-            true => DefragStep::TransferLeadership,
-            false => DefragStep::Defragment(due.id, due.name.clone()),
+        let would_block_leader = due.id == scene.me && !brief && !scene.moves_clients_of(due);
+        if would_block_leader && may_transfer {
+            DefragStep::TransferLeadership
+        } else {
+            DefragStep::Defragment(due.id, due.name.clone())
         }
     }
 
@@ -96,13 +96,13 @@ impl Defragmenter {
                 self.failure = Some((now, error, before));
             }
             (DefragStep::Defragment(member, _), Ok(after)) => {
-                self.turns.insert(*member, now);
+                self.history.record(scene, *member, after, now);
                 (self.last, self.failure) = (Some((now, now.since(scene.now))), None);
                 if after.is_some_and(|after| after.full && !after.has_headroom()) {
                     self.attempts.was_futile(scene, *member);
                 }
             }
-            (DefragStep::TransferLeadership, Ok(_)) => _ = self.turns.insert(scene.me, now),
+            (DefragStep::TransferLeadership, Ok(_)) => self.history.record(scene, scene.me, None, now),
             _ => {}
         }
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use muster_api::crd::defragmentation::moves_clients_first;
 use muster_membership::{MemberId, Time};
 
 use super::super::members::Member;
@@ -13,6 +14,8 @@ use crate::etcd::DatabaseUsage;
 /// operator has used these values for years (`minDefragBytes`, `maxFragmentedPercentage`).
 const LARGE: u64 = 100 << 20;
 const MOSTLY_FREE: u64 = 45;
+/// The percentage of the quota below which a file is not worth a restart. etcd reuses its free pages.
+const FAR_FROM_QUOTA: u64 = 50;
 /// The percentage that is enough when the quota is nearly reached.
 const ENOUGH_IF_SCARCE: u64 = 20;
 /// The minimum time between two defragmentations of a member, normally and when the quota is nearly reached. With many
@@ -26,10 +29,41 @@ const MOST_LAG: u64 = 1_000;
 /// Bytes that must stay free next to the copy, for the WAL and snapshots.
 const MARGIN: u64 = 256 << 20;
 
-/// The member that is due, or the step to take instead. `turns` has the times of the last defragmentations.
-pub(super) fn choose<'a>(scene: &Scene<'a>, turns: &BTreeMap<MemberId, Time>) -> Result<&'a Member, DefragStep> {
-    let rested = |member: &Member| turns.get(&member.id).map(|at| scene.now.since(*at));
-    let due = scene.members.iter().filter(|it| is_due(it.usage(), rested(it)));
+/// The defragmentations by this agent.
+#[derive(Debug, Clone, Default)]
+pub(super) struct History {
+    /// The time of each member's last one. For the local member, a leadership transfer counts too.
+    turns: BTreeMap<MemberId, Time>,
+    /// The database before the last one, if that did not shrink the file. All members have the same data.
+    futile: Option<DatabaseUsage>,
+}
+
+impl History {
+    pub(super) fn record(&mut self, scene: &Scene<'_>, id: MemberId, after: Option<DatabaseUsage>, now: Time) {
+        self.turns.insert(id, now);
+        let before = scene.members.iter().find(|member| member.id == id).map(Member::usage);
+        if let (Some(before), Some(after)) = (before, after) {
+            let was_futile = !before.full && !is_clearly_less(after.size, before.size);
+            self.futile = was_futile.then_some(before);
+        }
+    }
+
+    /// Whether there is clearly more to gain than in the last futile attempt.
+    fn is_promising(&self, usage: DatabaseUsage) -> bool {
+        self.futile
+            .is_none_or(|then| is_clearly_less(usage.used, then.used) || is_clearly_less(then.size, usage.size))
+    }
+}
+
+fn is_clearly_less(bytes: u64, other: u64) -> bool {
+    bytes < other / 10 * 9
+}
+
+/// The member that is due, or the step to take instead.
+pub(super) fn choose<'a>(scene: &Scene<'a>, history: &History) -> Result<&'a Member, DefragStep> {
+    let rested = |member: &Member| history.turns.get(&member.id).map(|at| scene.now.since(*at));
+    let is_worth_it = |member: &&Member| is_due(member.usage(), rested(member)) && history.is_promising(member.usage());
+    let due = scene.members.iter().filter(is_worth_it);
     let due = due.min_by_key(|member| member.id == scene.me);
     let due = due.filter(|_| scene.members.len() >= FEWEST).ok_or(DefragStep::Idle)?;
     let window = scene
@@ -46,11 +80,17 @@ pub(super) fn choose<'a>(scene: &Scene<'a>, turns: &BTreeMap<MemberId, Time>) ->
 }
 
 /// Whether a defragmentation would reclaim much space, or space that is needed, and the last one is long ago.
-fn is_due(usage: DatabaseUsage, rested: Option<Duration>) -> bool {
+pub(super) fn is_due(usage: DatabaseUsage, rested: Option<Duration>) -> bool {
     let free = |percent| usage.size.saturating_sub(usage.used) > usage.size / 100 * percent;
     let after = |rest| rested.is_none_or(|rested| rested >= rest);
     let needs_it = usage.is_nearly_full(false) && free(ENOUGH_IF_SCARCE) && after(COOLDOWN_IF_NEARLY_FULL);
-    needs_it || (usage.size >= LARGE && free(MOSTLY_FREE) && after(COOLDOWN))
+    let takes_restart = moves_clients_first(FEWEST, usage.used, false);
+    let worthwhile_size = if takes_restart {
+        usage.share(FAR_FROM_QUOTA)
+    } else {
+        LARGE
+    };
+    needs_it || (usage.size >= worthwhile_size && free(MOSTLY_FREE) && after(COOLDOWN))
 }
 
 /// The change in progress that postpones defragmentation, if any.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use muster_api::crd::defragmentation::moves_clients_first;
 use muster_api::reasons::cure::Setting;
 use muster_membership::{MemberId, Time};
 
@@ -99,6 +100,11 @@ impl DefragStep {
 impl Scene<'_> {
     pub(super) fn own(&self) -> Option<&Member> {
         self.members.iter().find(|member| member.id == self.me)
+    }
+
+    /// Whether this member lets its clients go before it is defragmented. If it leads, it then hands over by itself.
+    pub(super) fn moves_clients_of(&self, member: &Member) -> bool {
+        moves_clients_first(self.members.len(), member.usage().used, self.is_full())
     }
 
     pub(crate) fn is_full(&self) -> bool {

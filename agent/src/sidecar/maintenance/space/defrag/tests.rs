@@ -117,6 +117,31 @@ fn a_database_is_due_if_much_space_or_needed_space_is_reclaimable() {
 }
 
 #[test]
+fn a_long_defragmentation_waits_until_the_file_has_half_of_the_quota() {
+    assert_eq!(turn(&[small(1), member(2, 1_000, 200), small(3)]), DefragStep::Idle);
+    assert_eq!(turn(&[small(1), member(2, 1_100, 200), small(3)]), defragment(2));
+    // The leader hands over as part of its turn.
+    assert_eq!(turn(&[member(1, 1_100, 200), small(2), small(3)]), defragment(1));
+}
+
+#[test]
+fn a_defragmentation_that_did_not_shrink_the_file_is_repeated_only_if_there_is_more_to_gain() {
+    let members = |size, used| [1, 2, 3].map(|id| member(id, size, used));
+    let mut plan = Defragmenter::default();
+    let after = member(2, 1_650, 1_650).usage();
+    plan.record(
+        &scene(&members(1_700, 1_300), 0),
+        &defragment(2),
+        Ok(Some(after)),
+        Time(0),
+    );
+    let mut next_week = |size, used| plan.decide(&scene(&members(size, used), 7 * 24 * 60));
+    assert_eq!(next_week(1_700, 1_300), DefragStep::Idle);
+    assert_eq!(next_week(1_700, 1_100), defragment(2));
+    assert_eq!(next_week(1_950, 1_300), defragment(2));
+}
+
+#[test]
 fn a_database_that_soon_has_free_space_again_is_left_alone_unless_it_is_full() {
     let due = |member, hours: u64| {
         after_db_2(Ok(None)).decide(&scene(&[small(1), member, small(3)], hours * 60 + 1)) != DefragStep::Idle
