@@ -2,7 +2,7 @@
 //! wrong values.
 //!
 //! At each compaction etcd hashes everything that it keeps. Each agent fetches that hash from its own member, which
-//! costs nothing, and compares it with the hashes that the other agents report.
+//! costs nothing if etcd [has stored it](super::stored_hash), and compares it with the hashes that the other agents report.
 //!
 //! etcd has its own check (`CompactHashCheck`), but with that, one faulty member makes every member refuse every
 //! request.
@@ -18,6 +18,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::followers::report_of;
+use super::stored_hash::StoredHash;
 use crate::etcd::{Etcd, ListedMember, MemberStatus};
 use crate::net::pod_metrics::{LastCompaction, MetricsPage};
 use crate::pod::config::Config;
@@ -32,6 +33,8 @@ const CONFIRMATION: Duration = Duration::from_secs(5);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of hashes to keep, because other agents may not have fetched the newest one yet.
 const KEPT: usize = 3;
+/// The bytes in use up to which no client notices if etcd has to compute a hash.
+const QUICK_TO_HASH: u64 = 32 << 20;
 
 /// The local member's hashes, and the result of their comparison.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -61,6 +64,7 @@ impl HashCheck {
             member: None,
             asked: None,
             judged: None,
+            stored: StoredHash::default(),
             data,
         };
         tokio::spawn(worker.work());
@@ -89,6 +93,7 @@ struct HashCheckWorker {
     asked: Option<i64>,
     /// The revision of the last hash that was compared.
     judged: Option<i64>,
+    stored: StoredHash,
     data: watch::Sender<HashCheckResult>,
 }
 
@@ -111,7 +116,9 @@ impl HashCheckWorker {
             (self.member, self.asked, self.judged) = (Some(member), None, None);
             self.data.send_replace(HashCheckResult::default());
         }
-        if let Some(revision) = self.new_hash().await? {
+        if let Some(revision) = self.new_hash().await?
+            && (own.usage.used <= QUICK_TO_HASH || self.stored.has(revision))
+        {
             self.asked = Some(revision);
             let hash = self.etcd.data_hash(&self.url, revision, REQUEST_TIMEOUT).await?;
             // A hash computed on demand covers fewer revisions than the other members' hashes.
@@ -137,20 +144,19 @@ impl HashCheckWorker {
     }
 
     /// The revision of the last compaction, if its hash is ready and has not been requested yet.
-    async fn new_hash(&self) -> Result<Option<i64>> {
-        let read = async || {
-            anyhow::Ok(
-                MetricsPage::read(&self.url, METRICS_PORT, REQUEST_TIMEOUT)
-                    .await?
-                    .last_compaction(),
-            )
-        };
-        let before = read().await?;
+    async fn new_hash(&mut self) -> Result<Option<i64>> {
+        let before = self.read_compaction().await?;
         if before.revision.is_none() || before.revision == self.asked {
             return Ok(None);
         }
         sleep(CONFIRMATION).await;
-        Ok(hashed(before, read().await?))
+        Ok(hashed(before, self.read_compaction().await?))
+    }
+
+    async fn read_compaction(&mut self) -> Result<LastCompaction> {
+        let page = MetricsPage::read(&self.url, METRICS_PORT, REQUEST_TIMEOUT).await?;
+        self.stored.note(&page);
+        Ok(page.last_compaction())
     }
 
     /// Compares the hashes with those of the other voters whose agents respond.
