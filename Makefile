@@ -385,6 +385,10 @@ client_benchmarks := client-throughput,client-operations,client-drain,client-res
 bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulSet, failed writes per operation, stalls when a node dies (ETCD= PPROF=1 SCENARIO=)
 	@MUSTER_PPROF=$(PPROF) MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(client_benchmarks))
 
+.PHONY: bench-day
+bench-day: ## measure what clients notice of a day's operations on 1.4 GB (CASE= SCENARIO=day-4gb or day-apiserver; 15 to 45 GB of disk)
+	@$(sick_settings) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),day)
+
 .PHONY: bench-sick
 bench-sick: ## measure when the clients of a sick member work again, with each sickMemberPolicy (ROUNDS= CASE= JOBS= SCENARIO= ETCD=; 30 minutes)
 	@rm -rf out/bench-sick

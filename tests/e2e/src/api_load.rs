@@ -40,6 +40,9 @@ struct Notes {
     started: Cell<Option<Instant>>,
     requests: Cell<usize>,
     failures: RefCell<Vec<String>>,
+    /// The last success, and the longest time between two.
+    succeeded: Cell<Option<Instant>>,
+    pause: Cell<Duration>,
     /// The objects that were created, and those that the watch has reported.
     made: RefCell<BTreeSet<String>>,
     seen: RefCell<BTreeSet<String>>,
@@ -51,6 +54,13 @@ impl Notes {
     /// Counts a request, and keeps its failure.
     fn count<T>(&self, what: impl Display, outcome: Result<T, impl Display>) -> Option<T> {
         self.requests.set(self.requests.get() + 1);
+        if outcome.is_ok() {
+            let gap = self
+                .succeeded
+                .replace(Some(Instant::now()))
+                .map_or(Duration::ZERO, |last| last.elapsed());
+            self.pause.set(self.pause.get().max(gap));
+        }
         outcome.map_err(|error| self.fail(what, error)).ok()
     }
 
@@ -103,6 +113,11 @@ impl ApiLoad {
             .map(|client| tokio::task::spawn_local(work(client, api.clone(), Rc::clone(&notes))))
             .collect();
         Ok(Self { notes, tasks, watch })
+    }
+
+    /// The longest time without a successful request, and the requests that failed, since the last call.
+    pub(crate) fn report(&self) -> (Duration, Vec<String>) {
+        (self.notes.pause.take(), self.notes.failures.take())
     }
 
     /// Stops the clients; returns the requests that failed.

@@ -50,6 +50,8 @@ pub(crate) struct Cluster<'a> {
     clients: Option<&'a str>,
     /// Root's password, if clients log in.
     password: Option<&'a str>,
+    /// What follows the cluster's name in that of its peer Service.
+    pub(crate) peer_suffix: &'static str,
 }
 
 impl<'a> Cluster<'a> {
@@ -62,6 +64,7 @@ impl<'a> Cluster<'a> {
             tls: cx.tls,
             clients: None,
             password: None,
+            peer_suffix: "peer",
         }
     }
 
@@ -83,6 +86,14 @@ impl<'a> Cluster<'a> {
     pub(crate) fn with_password(self, password: &'a str) -> Self {
         let password = Some(password);
         Self { password, ..self }
+    }
+
+    /// The same cluster, with the peer Service of the etcd chart.
+    pub(crate) fn of_chart(self) -> Self {
+        Self {
+            peer_suffix: "headless",
+            ..self
+        }
     }
 
     /// The same cluster, in plain text.

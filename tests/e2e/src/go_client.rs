@@ -92,10 +92,23 @@ pub(crate) async fn certificates(cluster: &Cluster<'_>, purpose: &str) -> Result
     Ok(entries)
 }
 
+/// The certificates for a plan; none without TLS.
+pub(crate) async fn client_certificates(cluster: &Cluster<'_>) -> Result<Value> {
+    if cluster.has_tls() {
+        certificates(cluster, "client").await
+    } else {
+        Ok(json!({}))
+    }
+}
+
 /// The DNS name of a seat.
 pub(crate) fn member_host(cluster: &Cluster<'_>, seat: u32) -> String {
     let (name, namespace) = (cluster.name(), &cluster.cx.namespace);
-    format!("{}.{name}-peer.{namespace}.svc.cluster.local", cluster.seat(seat))
+    format!(
+        "{}.{name}-{}.{namespace}.svc.cluster.local",
+        cluster.seat(seat),
+        cluster.peer_suffix
+    )
 }
 
 /// The client URLs of these seats.

@@ -19,6 +19,7 @@ mod agent;
 mod api_load;
 mod bed;
 mod bench;
+mod cgroup;
 mod churn;
 mod cli;
 mod cluster;

@@ -1,7 +1,7 @@
 // Command client-load drives etcd with etcd's own Go client, for the scenarios of `make bench-clients`,
 // `make bench-backup`, `make bench-sick` and `make soak`.
 //
-// usage: client-load throughput|steady|archive|sick|flood
+// usage: client-load throughput|steady|archive|sick|flood|fill
 //
 // The first line of the standard input is the command's plan as JSON, such as a throughputPlan.
 package main
@@ -54,6 +54,12 @@ func run(args []string, input *bufio.Reader) error {
 			return err
 		}
 		return plan.run(os.Stdout)
+	case "fill":
+		var plan fillPlan
+		if err := readPlan(input, &plan); err != nil {
+			return err
+		}
+		return plan.run()
 	case "archive":
 		var plan archivePlan
 		if err := readPlan(input, &plan); err != nil {
@@ -61,7 +67,7 @@ func run(args []string, input *bufio.Reader) error {
 		}
 		return plan.run(os.Stdout)
 	}
-	return errors.New("usage: client-load throughput|steady|archive|sick|flood, with the plan on the standard input")
+	return errors.New("usage: client-load throughput|steady|archive|sick|flood|fill, with the plan on the standard input")
 }
 
 func readPlan(input *bufio.Reader, plan any) error {

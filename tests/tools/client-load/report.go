@@ -28,6 +28,10 @@ type summary struct {
 	Slow    int    `json:"slow"`
 	// Slowest is the longest latency of an acknowledged write.
 	Slowest float64 `json:"slowest"`
+	// Pause is the longest time in which one client had no write acknowledged, or its watch had no event.
+	Pause float64 `json:"pause"`
+	// LostLeases counts the clients that lost a lease.
+	LostLeases int `json:"lostLeases"`
 	// Failed counts writes by error.
 	Failed map[string]int `json:"failed"`
 	// Stalls has the longest time of each client in which writes kept failing or being slow.
@@ -56,6 +60,8 @@ func summarize(name string, records []*record, start, end time.Time) summary {
 	s.Stalls.Seconds, s.Silences.Seconds = []float64{}, []float64{}
 	for _, record := range records {
 		s.Writes += len(record.writes)
+		s.Pause = max(s.Pause, record.pause(start, end).Seconds())
+		s.LostLeases += min(record.lostLeases, 1)
 		for _, w := range record.writes {
 			if w.err != nil {
 				s.Failed[errorText(w.err)]++
@@ -74,6 +80,19 @@ func summarize(name string, records []*record, start, end time.Time) summary {
 		}
 	}
 	return s
+}
+
+func (r *record) pause(start, end time.Time) time.Duration {
+	var acknowledged []time.Time
+	for _, w := range r.writes {
+		if w.err == nil {
+			acknowledged = append(acknowledged, w.end)
+		}
+	}
+	slices.SortFunc(acknowledged, time.Time.Compare)
+	ofWrites, _ := silence(acknowledged, start, end)
+	ofEvents, _ := silence(r.events, start, end)
+	return max(ofWrites, ofEvents)
 }
 
 func (w *write) troubled() bool {

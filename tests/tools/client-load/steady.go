@@ -48,6 +48,8 @@ type group struct {
 	Rate float64
 	// Request is Put, RequireLeader, Get, Gateway or Connect. The last two use only the first endpoint, and have no watch.
 	Request string
+	// Lease is the TTL of a lease that each client holds, in seconds, or 0.
+	Lease int64
 }
 
 type load struct {
@@ -75,8 +77,9 @@ type clientID struct{ group, client int }
 // A record is what one client saw in a phase.
 type record struct {
 	// writes are in the order of their starts.
-	writes []*write
-	events []time.Time
+	writes     []*write
+	events     []time.Time
+	lostLeases int
 }
 
 type write struct {
@@ -167,7 +170,25 @@ func (l *load) sender(ctx context.Context, id clientID) (sender, error) {
 		return nil, err
 	}
 	go l.keepWatching(id, events)
+	if group.Lease > 0 {
+		go l.keepLease(ctx, id, client)
+	}
 	return grpcSender(client, group.Request), nil
+}
+
+// keepLease takes a new lease whenever the client has lost its last one. A lease that cannot be granted counts as lost too.
+func (l *load) keepLease(ctx context.Context, id clientID, client *clientv3.Client) {
+	for ; ctx.Err() == nil; time.Sleep(tick) {
+		if lease, err := client.Grant(ctx, l.plan.Groups[id.group].Lease); err == nil {
+			if renewals, err := client.KeepAlive(ctx, lease.ID); err == nil {
+				for range renewals {
+				}
+			}
+		}
+		l.mutex.Lock()
+		l.phase.records[id].lostLeases++
+		l.mutex.Unlock()
+	}
 }
 
 func (l *load) keepWatching(id clientID, events clientv3.WatchChan) {

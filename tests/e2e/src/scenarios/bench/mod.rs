@@ -3,6 +3,7 @@
 mod backup_times;
 mod client_load;
 mod continuous_backup;
+mod day;
 mod history;
 mod recovery_times;
 mod rollback_times;
@@ -19,5 +20,6 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     continuous_backup::SCENARIOS,
     history::SCENARIOS,
     sick_clients::SCENARIOS,
+    day::SCENARIOS,
     soak::SCENARIOS,
 ];

@@ -1,7 +1,6 @@
 //! Trouble that a restart would not cure, and in which no member may be restarted. Each stress checks that it took effect.
 
 use std::fs;
-use std::path::PathBuf;
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context as _, Result, ensure};
@@ -13,6 +12,7 @@ use tokio::time::sleep;
 use self::Stress::{ApiOutage, Cpu, CpuOfAll, Defragmentation, DiskPauses, Latency, LostQuorum, Writes};
 use super::backup_times::percent;
 use super::recovery_times::fill;
+use crate::cgroup::Cgroup;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::go_client::{Program, certificates, manifest, member_urls};
@@ -181,17 +181,12 @@ impl Soak<'_> {
 
     /// Limits the etcd container to 20 millicores.
     async fn starve(&self, seat: u32) -> Result<String> {
-        let (limit, unlimited) = cpu_limit(&self.members[seat as usize].0)?;
-        let throttled = || -> Result<u64> {
-            let stat = fs::read_to_string(limit.with_file_name("cpu.stat"))?;
-            let count = stat.lines().find_map(|line| line.strip_prefix("nr_throttled "));
-            Ok(count.context("no nr_throttled")?.parse()?)
-        };
-        let before = throttled()?;
-        fs::write(&limit, "2000")?;
+        let cgroup = Cgroup::of(&self.members[seat as usize].0)?;
+        let before = cgroup.throttled_periods()?;
+        cgroup.limit_cpu(Some(20))?;
         sleep(self.span).await;
-        fs::write(&limit, unlimited)?;
-        let periods = throttled()? - before;
+        cgroup.limit_cpu(None)?;
+        let periods = cgroup.throttled_periods()? - before;
         ensure!(periods > 0, "seat {seat} was never throttled");
         Ok(format!("seat {seat} was throttled in {periods} periods of 100 ms"))
     }
@@ -287,20 +282,4 @@ impl Soak<'_> {
             .await?;
         Ok("all members served only serializable reads".into())
     }
-}
-
-/// The file with the CPU quota of a process's cgroup, v1 or v2, and the value that lifts the quota.
-fn cpu_limit(process: &Process) -> Result<(PathBuf, &'static str)> {
-    let groups = fs::read_to_string(process.folder().join("cgroup"))?;
-    let group = groups
-        .lines()
-        .filter_map(|line| line.rsplit(':').next())
-        .find(|path| path.contains("/pod"));
-    let group = group.context("etcd is in no pod's cgroup")?;
-    let v1 = PathBuf::from(format!("/sys/fs/cgroup/cpu{group}/cpu.cfs_quota_us"));
-    Ok(if v1.exists() {
-        (v1, "-1")
-    } else {
-        (format!("/sys/fs/cgroup{group}/cpu.max").into(), "max")
-    })
 }

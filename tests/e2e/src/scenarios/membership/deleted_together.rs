@@ -11,6 +11,7 @@ use tokio::time::timeout;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::helm::Helm;
+use crate::injector::Injector;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::joint_deletion::{ROWS, play};
 use crate::scenarios::shared::replace::replace;
@@ -37,6 +38,12 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "turns-member-down",
         "a pod waits for a member that has just gone down until its time is up, but not for one that has long been down",
         member_down
+    ),
+    scenario!(
+        Hard,
+        "turns-long-grace",
+        "with a longer grace period, a pod waits for over 2 min until a slow one is back",
+        long_grace
     ),
     scenario!(
         Hard,
@@ -128,6 +135,40 @@ async fn member_down(cx: &Ctx) -> Result<()> {
         .run_line("wait pod/demo-1 --for=condition=Ready --timeout=60s")
         .await?;
     never_waits(&cluster, 1, "delete pod demo-1 --wait=false").await
+}
+
+async fn long_grace(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["podTemplate"] = json!({ "spec": { "terminationGracePeriodSeconds": 300 } });
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(3, secs(180)).await?;
+    cluster.lead_from(0).await?;
+    Injector::start(cx, |pod| {
+        if pod["metadata"]["name"] == "demo-2" {
+            pod["spec"]["schedulingGates"] = json!([{ "name": "e2e/held" }]);
+        }
+    })
+    .await?;
+    let mut old = cluster.uids().await?;
+    cx.kubectl
+        .run_line("delete pods demo-2 demo-1 demo-0 --wait=false")
+        .await?;
+    tokio::time::sleep(secs(130)).await;
+    old.remove("demo-2");
+    let now = cluster.uids().await?;
+    ensure!(
+        old.iter().all(|(name, uid)| now.get(name) == Some(uid)),
+        "the other pods did not wait for demo-2"
+    );
+    cluster.put_data("meanwhile").await?;
+    replace(
+        &cluster,
+        &old,
+        r#"patch pod demo-2 --type=merge -p {"spec":{"schedulingGates":null}}"#,
+    )
+    .await?;
+    cluster.check_data("meanwhile").await
 }
 
 async fn namespace(cx: &Ctx) -> Result<()> {

@@ -1,6 +1,8 @@
 //! Creating and scaling clusters: members join and leave, also under faults.
 
 mod api_server_outage;
+mod api_traffic;
+mod busy_member;
 mod create;
 mod deleted_together;
 mod dns;
@@ -36,6 +38,8 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     fallback_agent::SCENARIOS,
     isolated_leader::SCENARIOS,
     sick_member::SCENARIOS,
+    busy_member::SCENARIOS,
+    api_traffic::SCENARIOS,
     stress::SCENARIOS,
     dns::SCENARIOS,
     pod_addresses::SCENARIOS,

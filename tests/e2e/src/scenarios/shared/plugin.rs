@@ -52,7 +52,7 @@ impl<'a> Plugin<'a> {
     /// Runs a command, whatever its exit code.
     pub(crate) async fn run(&self, line: &str) -> Result<Output> {
         self.cx.step(format!("kubectl muster {line}"));
-        let output = tokio::time::timeout(secs(300), self.command(line).output()).await;
+        let output = tokio::time::timeout(secs(900), self.command(line).output()).await;
         Ok(output.with_context(|| format!("kubectl muster {line} does not end"))??)
     }
 

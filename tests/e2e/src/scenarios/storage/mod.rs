@@ -8,6 +8,7 @@ mod faulty_disks;
 mod foreign_volume;
 mod full_database;
 mod inconsistent_data;
+mod long_defragmentation;
 mod lost_volumes;
 mod pvc_retention;
 mod quota_and_defragmentation;
@@ -24,6 +25,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     quota_and_defragmentation::SCENARIOS,
     early_compaction::SCENARIOS,
     full_database::SCENARIOS,
+    long_defragmentation::SCENARIOS,
     uneven_values::SCENARIOS,
     inconsistent_data::SCENARIOS,
     data_protection::SCENARIOS,

@@ -8,7 +8,6 @@ use kube::api::{Api, Patch, PatchParams};
 use rustix::process::Signal;
 use serde_json::json;
 
-use super::steady::{Group, Load, Request};
 use crate::ctx::Ctx;
 use crate::etcd::connect;
 use crate::go_client::{HTTP_PORT, manifest, member_urls, service_url};
@@ -16,6 +15,7 @@ use crate::procs;
 use crate::scenarios::bench::backup_times::percent;
 use crate::scenarios::bench::recovery_times::fill;
 use crate::scenarios::shared::replace::replace_pod;
+use crate::scenarios::shared::steady::{Group, Load, Request};
 use crate::wait::secs;
 
 const ROUNDS: u32 = 8;

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::steady::{Group, Load, Report, Request};
 use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::go_client::{manifest, member_urls, service_url};
 use crate::scenarios::bench::backup_times::percent;
 use crate::scenarios::shared::replace::{replace_pod, roll_out};
+use crate::scenarios::shared::steady::{Group, Load, Report, Request};
 use crate::scenarios::shared::steps::patch;
 use crate::wait::secs;
 

@@ -5,7 +5,6 @@ mod drain;
 mod leaders;
 mod operations;
 mod stall;
-mod steady;
 mod throughput;
 mod together;
 

@@ -2,11 +2,11 @@
 
 use anyhow::{Result, ensure};
 
-use super::steady::{Group, Load, Report, Request};
 use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::go_client::{manifest, member_urls, service_url};
 use crate::scenarios::shared::replace::{replace_pod, roll_out};
+use crate::scenarios::shared::steady::{Group, Load, Report, Request};
 use crate::wait::secs;
 
 /// A write's deadline in seconds: longer than etcd's own, so that the errors are etcd's.

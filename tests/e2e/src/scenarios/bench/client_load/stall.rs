@@ -4,11 +4,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 
-use super::steady::{Group, Keepalive, Load, RECOMMENDED, Request};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::go_client::{manifest, member_urls, service_url};
 use crate::kubectl::Kubectl;
+use crate::scenarios::shared::steady::{Group, Keepalive, Load, RECOMMENDED, Request};
 use crate::wait::secs;
 use crate::world::SYSTEM;
 
@@ -63,6 +63,7 @@ fn groups(cluster: &Cluster<'_>) -> Vec<Group> {
                 None => format!("{way} without keepalive"),
             };
             groups.push(Group {
+                lease: 0,
                 name,
                 clients,
                 endpoints: endpoints.clone(),

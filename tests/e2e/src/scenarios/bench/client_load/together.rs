@@ -6,7 +6,6 @@ use std::time::Instant;
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::steady::{Group, Load, Report, Request};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::go_client::{manifest, member_urls, service_url};
@@ -15,6 +14,7 @@ use crate::scenarios::bench::backup_times::percent;
 use crate::scenarios::shared::dns::classic_dns;
 use crate::scenarios::shared::joint_deletion::{ROWS, play};
 use crate::scenarios::shared::replace::{replace_pod, roll_out};
+use crate::scenarios::shared::steady::{Group, Load, Report, Request};
 use crate::wait::secs;
 
 /// The sums of some rounds.

@@ -9,36 +9,38 @@ use serde_json::json;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::go_client::{Program, certificates};
+use crate::go_client::{Program, client_certificates, member_urls, service_url};
 
 /// The errors after which docs/integrations/clients.md says that a write was not applied.
 const NOT_APPLIED: [&str; 3] = ["raft proposal dropped", "too many requests", "no leader"];
 
 /// gRPC's keepalive, in seconds.
 #[derive(Debug, Clone, Copy, Serialize)]
-pub(super) struct Keepalive {
-    pub(super) time: u32,
-    pub(super) timeout: u32,
+pub(crate) struct Keepalive {
+    pub(crate) time: u32,
+    pub(crate) timeout: u32,
 }
 
 /// The keepalive that docs/integrations/clients.md recommends.
-pub(super) const RECOMMENDED: Keepalive = Keepalive { time: 10, timeout: 5 };
+pub(crate) const RECOMMENDED: Keepalive = Keepalive { time: 10, timeout: 5 };
 
 /// Clients with the same settings.
 #[derive(Debug, Serialize)]
-pub(super) struct Group {
-    pub(super) name: String,
-    pub(super) clients: u32,
-    pub(super) endpoints: Vec<String>,
-    pub(super) keepalive: Option<Keepalive>,
+pub(crate) struct Group {
+    pub(crate) name: String,
+    pub(crate) clients: u32,
+    pub(crate) endpoints: Vec<String>,
+    pub(crate) keepalive: Option<Keepalive>,
     /// The writes per second of each client.
-    pub(super) rate: u32,
-    pub(super) request: Request,
+    pub(crate) rate: u32,
+    pub(crate) request: Request,
+    /// The TTL of the lease that each client holds, in seconds, or 0.
+    pub(crate) lease: u32,
 }
 
 /// What a group sends. tests/tools/client-load/requests.go defines them.
 #[derive(Debug, Clone, Copy, Serialize)]
-pub(super) enum Request {
+pub(crate) enum Request {
     Put,
     RequireLeader,
     Get,
@@ -48,7 +50,7 @@ pub(super) enum Request {
 
 impl Group {
     /// A group with the recommended keepalive.
-    pub(super) fn of(name: &str, clients: u32, endpoints: &[String], rate: u32, request: Request) -> Self {
+    pub(crate) fn of(name: &str, clients: u32, endpoints: &[String], rate: u32, request: Request) -> Self {
         Self {
             name: name.to_owned(),
             clients,
@@ -56,6 +58,7 @@ impl Group {
             keepalive: Some(RECOMMENDED),
             rate,
             request,
+            lease: 0,
         }
     }
 }
@@ -63,28 +66,43 @@ impl Group {
 /// What the clients noticed since the last report.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Report {
-    pub(super) leader_changes: u64,
-    pub(super) groups: Vec<Summary>,
+pub(crate) struct Report {
+    pub(crate) leader_changes: u64,
+    pub(crate) groups: Vec<Summary>,
+}
+
+impl Report {
+    /// The longest time in which one client had no write acknowledged or no event, in seconds.
+    pub(crate) fn pause(&self) -> f64 {
+        self.groups.iter().map(|group| group.pause).fold(0.0, f64::max)
+    }
+
+    /// The number of clients that lost a lease.
+    pub(crate) fn lost_leases(&self) -> u32 {
+        self.groups.iter().map(|group| group.lost_leases).sum()
+    }
 }
 
 /// What one group noticed.
 #[derive(Debug, Deserialize)]
-pub(super) struct Summary {
-    pub(super) name: String,
-    pub(super) clients: u32,
-    pub(super) writes: u32,
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Summary {
+    pub(crate) name: String,
+    pub(crate) clients: u32,
+    pub(crate) writes: u32,
     slow: u32,
-    pub(super) slowest: f64,
+    pub(crate) slowest: f64,
+    pub(crate) pause: f64,
+    pub(crate) lost_leases: u32,
     /// The number of failed writes, by error.
-    pub(super) failed: BTreeMap<String, u32>,
-    pub(super) stalls: Outages,
-    pub(super) silences: Outages,
+    pub(crate) failed: BTreeMap<String, u32>,
+    pub(crate) stalls: Outages,
+    pub(crate) silences: Outages,
 }
 
 /// The longest outage of each client that had one.
 #[derive(Debug, Deserialize)]
-pub(super) struct Outages {
+pub(crate) struct Outages {
     /// In ascending order.
     seconds: Vec<f64>,
     /// The number of clients that had not recovered at the end.
@@ -100,22 +118,29 @@ struct Audit {
 }
 
 /// A load that runs.
-pub(super) struct Load(Program);
+pub(crate) struct Load(Program);
 
 impl Load {
+    /// Starts eight clients of the Service and two of the three members, with this total of writes a second. Each watches, and
+    /// holds a lease of 10 s.
+    pub(crate) async fn with_leases(cluster: &Cluster<'_>, rate: u32) -> Result<Self> {
+        let members = member_urls(cluster, 0..3);
+        let groups = [
+            Group::of("Service", 8, &[service_url(cluster)], rate / 10, Request::Put),
+            Group::of("members", 2, &members, rate / 10, Request::Put),
+        ];
+        Self::start(cluster, &groups.map(|group| Group { lease: 10, ..group }), 10, &members).await
+    }
+
     /// Returns once all clients are connected. `timeout` is a write's deadline in seconds, and the `reliable` endpoints
     /// must never become silent.
-    pub(super) async fn start(
+    pub(crate) async fn start(
         cluster: &Cluster<'_>,
         groups: &[Group],
         timeout: u32,
         reliable: &[String],
     ) -> Result<Self> {
-        let certificates = if cluster.has_tls() {
-            certificates(cluster, "client").await?
-        } else {
-            json!({})
-        };
+        let certificates = client_certificates(cluster).await?;
         let plan = json!({ "certificates": certificates, "groups": groups, "timeout": timeout, "reliable": reliable });
         let mut program = Program::start(cluster.cx, "steady", &plan).await?;
         program.answer::<String>().await?;
@@ -123,13 +148,13 @@ impl Load {
     }
 
     /// Waits for the writes that have started since the last report, and sums them up. The load continues.
-    pub(super) async fn report(&mut self) -> Result<Report> {
+    pub(crate) async fn report(&mut self) -> Result<Report> {
         self.0.send("report").await?;
         self.0.answer().await
     }
 
     /// Stops the load, and checks that etcd has every acknowledged write and none that it refused.
-    pub(super) async fn verify(mut self, cx: &Ctx) -> Result<()> {
+    pub(crate) async fn verify(mut self, cx: &Ctx) -> Result<()> {
         self.0.send("verify").await?;
         let Audit {
             acknowledged,

@@ -1,0 +1,141 @@
+//! What clients notice of a day's operations on a full-size database: the scenarios of `make bench-day`.
+
+mod operations;
+mod pods;
+
+use std::time::Instant;
+
+use anyhow::{Result, ensure};
+use serde_json::json;
+use tokio::time::{sleep, timeout};
+
+use self::operations::Operation;
+use self::pods::PodWatch;
+use crate::api_load::ApiLoad;
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::go_client::manifest;
+use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::many_keys::fill_with_spare;
+use crate::scenarios::shared::sick_rounds::cases;
+use crate::scenarios::shared::steady::Load;
+use crate::wait::secs;
+
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(
+        Bench,
+        "day",
+        "a day's operations on 1.4 GB under 500 writes a second: pauses, lost leases, restarts and the agent's memory",
+        usual
+    )
+    .alone()
+    .within(3_600)
+    .needs(&[Tool::ClientLoad]),
+    scenario!(Bench, "day-4gb", "the same with 4 GB", large)
+        .alone()
+        .within(7_200)
+        .needs(&[Tool::ClientLoad]),
+    scenario!(
+        Bench,
+        "day-apiserver",
+        "the same with 1.4 GB under a kube-apiserver",
+        under_api_server
+    )
+    .alone()
+    .within(3_600)
+    .needs(&[Tool::ClientLoad]),
+];
+
+struct Day<'a> {
+    cluster: Cluster<'a>,
+    spare_keys: u32,
+    load: Load,
+    api: Option<ApiLoad>,
+    pods: PodWatch,
+}
+
+async fn usual(cx: &Ctx) -> Result<()> {
+    Day::begin(cx, 1_000_000, "2Gi", 500).await?.run().await
+}
+
+async fn large(cx: &Ctx) -> Result<()> {
+    Day::begin(cx, 2_900_000, "5900Mi", 500).await?.run().await
+}
+
+async fn under_api_server(cx: &Ctx) -> Result<()> {
+    let mut day = Day::begin(cx, 1_000_000, "2Gi", 100).await?;
+    day.api = Some(ApiLoad::start(&day.cluster).await?);
+    day.run().await
+}
+
+impl<'a> Day<'a> {
+    /// Fills a cluster until its file is close enough to the quota for an automatic defragmentation, and starts the load.
+    async fn begin(cx: &'a Ctx, live_keys: u32, quota: &str, rate: u32) -> Result<Self> {
+        let cluster = cx.cluster("demo").with_tls();
+        let mut manifest = manifest(&cluster, 3);
+        manifest["spec"]["storage"] = json!({ "size": "20Gi", "quota": quota });
+        // It is turned on for its own row.
+        manifest["spec"]["defragmentation"] = json!({ "mode": "Manual" });
+        cx.kubectl.apply(&manifest).await?;
+        cluster.converged(3, secs(180)).await?;
+        cx.watch.pause(true);
+        let spare_keys = live_keys / 100 * 32;
+        fill_with_spare(&cluster, live_keys, spare_keys).await?;
+        Ok(Self {
+            load: Load::with_leases(&cluster, rate).await?,
+            cluster,
+            spare_keys,
+            api: None,
+            pods: PodWatch::default(),
+        })
+    }
+
+    async fn run(mut self) -> Result<()> {
+        let cx = self.cluster.cx;
+        self.load.report().await?;
+        let mut harmful = Vec::new();
+        for operation in cases(&operations::ALL)? {
+            cx.step(format!("{operation:?}"));
+            if self.measure(operation).await? && operation != Operation::PlainDefragmentation {
+                harmful.push(operation);
+            }
+        }
+        if let Some(api) = self.api {
+            api.finish(&self.cluster).await?;
+        }
+        self.load.verify(cx).await?;
+        ensure!(
+            harmful.is_empty(),
+            "a lease was lost, or something was restarted, in {harmful:?}"
+        );
+        Ok(())
+    }
+
+    /// Notes the figures of an operation, and of the seconds after it. Returns whether it cost a lease or a restart.
+    async fn measure(&mut self, operation: Operation) -> Result<bool> {
+        let cx = self.cluster.cx;
+        let start = Instant::now();
+        let mut work = std::pin::pin!(operation.run(&self.cluster, self.spare_keys));
+        while timeout(secs(2), &mut work).await.ok().transpose()?.is_none() {
+            self.pods.sample(&self.cluster).await?;
+        }
+        let took = start.elapsed().as_secs();
+        sleep(secs(5)).await;
+        let report = self.load.report().await?;
+        let (restarts, memory) = self.pods.report(&self.cluster).await?;
+        cx.note(format!(
+            "{operation:?}: {took} s, longest pause {:.1} s, {} lost leases, {restarts} restarts, {} leader changes, agent {memory} MiB",
+            report.pause(), report.lost_leases(), report.leader_changes
+        ));
+        for group in &report.groups {
+            cx.note(format!("    {group}"));
+        }
+        if let Some((pause, failures)) = self.api.as_ref().map(ApiLoad::report) {
+            cx.note(format!(
+                "    kube-apiserver: longest pause {pause:.1?}, {} requests failed",
+                failures.len()
+            ));
+        }
+        Ok(report.lost_leases() > 0 || restarts > 0)
+    }
+}

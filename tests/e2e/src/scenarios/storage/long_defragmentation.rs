@@ -1,0 +1,162 @@
+//! A member with a large database lets its clients go before it is defragmented.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use futures::future::try_join_all;
+use rustix::process::Signal;
+use serde_json::json;
+use tokio::io::AsyncReadExt as _;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use crate::agent;
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::helm::Helm;
+use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::many_keys::{fill_with_spare, free_spare_keys, metric, small_files};
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::replace::replace;
+use crate::scenarios::shared::steady::Load;
+use crate::scenarios::shared::steps::{etcd_of, reason};
+use crate::wait::{secs, until, until_every};
+
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(Main, "defrag-unnoticed", "without an operator, each member of a large database is defragmented while it has no clients and takes none", automatic)
+        .every_version().within(600).needs(&[Tool::ClientLoad, Tool::Helm]),
+    scenario!(Hard, "defrag-interrupted", "during the plugin's defragmentation etcd is killed, and later the other pods are deleted: they wait, and no write is lost", interrupted)
+        .within(600).needs(&[Tool::ClientLoad]),
+];
+
+/// The number of live keys, which take 165 MB, and that of spare ones.
+const LIVE: u32 = 120_000;
+const SPARE: u32 = 130_000;
+
+/// The folder of a seat's database, as its launcher sees it.
+fn database_folder(cluster: &Cluster<'_>, seat: u32) -> Result<PathBuf> {
+    Ok(etcd_of(cluster, seat)?
+        .parent()?
+        .join("root/var/lib/etcd/data/member/snap"))
+}
+
+/// Returns as soon as a seat's etcd writes the copy of its database.
+async fn copies(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+    let folder = database_folder(cluster, seat)?;
+    until_every(
+        &format!("seat {seat} to be defragmented"),
+        secs(300),
+        Duration::from_millis(20),
+        async || {
+            let mut files = std::fs::read_dir(&folder)?.flatten();
+            ensure!(
+                files.any(|file| file.file_name().to_string_lossy().starts_with("db.tmp")),
+                "it has no copy"
+            );
+            Ok(())
+        },
+    )
+    .await
+}
+
+async fn copies_without_clients(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+    let ip = cluster.pod(seat).await?.ip.context("no address")?;
+    copies(cluster, seat).await?;
+    let mut connection = TcpStream::connect((ip.as_str(), 2379)).await?;
+    let is_closed = matches!(timeout(secs(5), connection.read_u8()).await, Ok(Err(_)));
+    ensure!(is_closed, "seat {seat} accepts clients");
+    let watches = metric(&ip, "etcd_debugging_mvcc_watch_stream_total").await?;
+    ensure!(watches < 1.0, "seat {seat} has {watches} watches");
+    let report = agent::status(&ip).await?;
+    ensure!(report["reason"] == "Defragmenting", "{report}");
+    Ok(())
+}
+
+async fn automatic(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").without_tls().of_chart();
+    let values = format!("fullnameOverride=demo,image.tag={},replicaCount=3", cx.version);
+    let quota = "extraEnvVars[0].name=ETCD_QUOTA_BACKEND_BYTES,extraEnvVars[0].value=600000000";
+    let helm = Helm::new(cx, "demo", "deploy/etcd-chart").await?;
+    helm.apply("install", &["--set", &values, "--set-string", quota])
+        .await?;
+    let before = cluster.converged(3, secs(180)).await?;
+    fill_with_spare(&cluster, LIVE, SPARE).await?;
+    let mut load = Load::with_leases(&cluster, 100).await?;
+    free_spare_keys(&cluster, SPARE).await?;
+    try_join_all((0..3).map(|seat| copies_without_clients(&cluster, seat))).await?;
+    let after = cluster.converged(3, secs(120)).await?;
+    ensure!(after == before, "{before:?} became {after:?}");
+    let sizes = small_files(&cluster).await?;
+    let report = load.report().await?;
+    cx.note(format!(
+        "files of {sizes:?} MB; the longest pause was {:.1} s",
+        report.pause()
+    ));
+    ensure!(report.lost_leases() == 0, "{report:?}");
+    for pod in cluster.pods().await?.values() {
+        ensure!(
+            pod.restarts.iter().all(|(_, count)| *count == 0),
+            "a container was restarted: {pod:?}"
+        );
+    }
+    load.verify(cx).await
+}
+
+async fn interrupted(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["defragmentation"] = json!({ "mode": "Manual" });
+    cx.kubectl.apply(&manifest).await?;
+    let before = cluster.converged(3, secs(180)).await?;
+    fill_with_spare(&cluster, LIVE, 0).await?;
+    cluster.lead_from(2).await?;
+    let load = Load::with_leases(&cluster, 100).await?;
+    let plugin = Plugin::new(cx)?;
+
+    let kill = async {
+        copies(&cluster, 0).await?;
+        etcd_of(&cluster, 0)?.signal(Signal::KILL)
+    };
+    let (output, ()) = tokio::try_join!(plugin.run("defrag demo"), kill)?;
+    let said = String::from_utf8_lossy(&output.stderr);
+    cx.note(said.trim());
+    ensure!(
+        !output.status.success() && said.contains("stopped before defragmenting"),
+        "{said}"
+    );
+    cluster.converged(3, secs(120)).await?;
+    until("demo-0 to serve", secs(30), async || {
+        let seat = cluster.seat_status(0).await?;
+        ensure!(seat["reason"] == "Serving", "{seat}");
+        Ok(())
+    })
+    .await?;
+
+    let command = plugin.watch("defrag demo")?;
+    copies(&cluster, 0).await?;
+    // This makes the copy last.
+    let etcd = etcd_of(&cluster, 0)?;
+    etcd.signal(Signal::STOP)?;
+    command.end().await?;
+    reason(&cluster, "Ready", "Defragmenting", 30).await?;
+    reason(&cluster, "Degraded", "AsExpected", 5).await?;
+    let others = cluster.uids().await?.split_off("demo-1");
+    let resume = async {
+        until("demo-1 to wait for demo-0", secs(30), async || {
+            let seat = cluster.seat_status(1).await?.to_string();
+            ensure!(seat.contains("serves until demo-0 is back"), "{seat}");
+            Ok(())
+        })
+        .await?;
+        etcd.signal(Signal::CONT)
+    };
+    tokio::try_join!(
+        replace(&cluster, &others, "delete pods demo-1 demo-2 --wait=false"),
+        resume
+    )?;
+    let after = cluster.converged(3, secs(60)).await?;
+    ensure!(after == before, "{before:?} became {after:?}");
+    ensure!(etcd.folder().exists(), "the defragmentation was cut short");
+    load.verify(cx).await
+}

@@ -1,0 +1,58 @@
+// Fills a database with many small keys, as an application does over months.
+
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"sync"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+const (
+	fillCallers = 8
+	// fillBatch is the number of keys in one transaction.
+	fillBatch = 100
+)
+
+type fillPlan struct {
+	Certificates certificates
+	Members      []string
+	// Prefix is followed by the key's number, with eight digits.
+	Prefix           string
+	Keys, ValueBytes int
+}
+
+func (plan fillPlan) run() error {
+	client, err := connect(plan.Members, plan.Certificates, keepalive{})
+	if err != nil {
+		return err
+	}
+	var callers sync.WaitGroup
+	failures := make([]error, fillCallers)
+	for caller := range fillCallers {
+		callers.Go(func() {
+			for first := caller * fillBatch; first < plan.Keys && failures[caller] == nil; first += fillCallers * fillBatch {
+				failures[caller] = plan.writeBatch(client, first)
+			}
+		})
+	}
+	callers.Wait()
+	return errors.Join(failures...)
+}
+
+func (plan fillPlan) writeBatch(client *clientv3.Client, first int) error {
+	var puts []clientv3.Op
+	value := make([]byte, plan.ValueBytes)
+	for n := first; n < min(first+fillBatch, plan.Keys); n++ {
+		rand.Read(value)
+		puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%08d", plan.Prefix, n), string(value)))
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), connectTimeout)
+	defer cancel()
+	_, err := client.Txn(ctx).Then(puts...).Commit()
+	return err
+}
