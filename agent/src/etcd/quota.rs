@@ -31,6 +31,8 @@ pub(crate) struct DatabaseUsage {
     pub(crate) is_at_fault: bool,
     /// The revision.
     pub(crate) revision: u64,
+    /// The number of committed Raft entries that are not in the database yet.
+    pub(crate) unapplied: u64,
 }
 
 impl DatabaseUsage {
@@ -50,6 +52,7 @@ impl DatabaseUsage {
             corrupt: raised("alarm:CORRUPT"),
             is_at_fault: status.errors().iter().any(names_it),
             revision: status.header().map_or(0, |header| bytes(header.revision())),
+            unapplied: status.raft_index().saturating_sub(status.raft_applied_index()),
         }
     }
 

@@ -76,12 +76,17 @@ impl Liveness {
 
     /// The response to the liveness probe. `runs` is true if etcd is running.
     pub(super) fn answer(&self, runs: bool, now: Instant) -> Answer {
-        let why = match runs {
-            // A joining member may wait days for an unhealthy cluster.
-            _ if !self.has_started() => return Answer::text(StatusCode::OK, "etcd has not started yet\n"),
-            true if self.is_alive(now) => return Answer::text(StatusCode::OK, "ok\n"),
-            true => "etcd is not responding and makes no progress",
-            false => "etcd is not running",
+        // A joining member may wait days for an unhealthy cluster.
+        if !self.has_started() {
+            return Answer::text(StatusCode::OK, "etcd has not started yet\n");
+        }
+        if runs && self.is_alive(now) {
+            return Answer::text(StatusCode::OK, "ok\n");
+        }
+        let why = if runs {
+            "etcd is not responding and makes no progress"
+        } else {
+            "etcd is not running"
         };
         Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"))
     }

@@ -91,6 +91,13 @@ impl MetricsPage {
         )
     }
 
+    /// Whether this etcd has received and loaded a snapshot from the leader since it started.
+    pub(crate) fn has_applied_snapshot(&self) -> bool {
+        self.count("etcd_network_snapshot_receive_success", "") > 0
+            && self.count("etcd_server_proposals_applied_total", "") > 0
+            && self.count("etcd_server_snapshot_apply_in_progress_total", "") == 0
+    }
+
     /// The number of snapshots that this etcd is sending to clients and to other members.
     pub(crate) fn snapshots(&self) -> u64 {
         let streams = |name| self.count(name, r#"grpc_method="Snapshot""#);
@@ -173,5 +180,22 @@ mod tests {
         assert_eq!(page("-1", 0, 0), (None, false, false));
         assert_eq!(page("3", 1, 0), (Some(3), true, false));
         assert_eq!(page("1.234567e+06", 2, 2), (Some(1_234_567), false, true));
+    }
+
+    #[test]
+    fn a_member_that_gets_the_log_or_is_in_the_middle_of_a_snapshot_has_applied_none() {
+        for (received, applying, applied, done) in [
+            (0, 0, 50, false),
+            (1, 0, 0, false),
+            (1, 1, 50, false),
+            (1, 0, 128, true),
+        ] {
+            let page = format!(
+                "etcd_network_snapshot_receive_success{{From=\"a0\"}} {received}\n\
+                 etcd_server_snapshot_apply_in_progress_total {applying}\n\
+                 etcd_server_proposals_applied_total {applied}\n"
+            );
+            assert_eq!(MetricsPage::from(page.as_str()).has_applied_snapshot(), done, "{page}");
+        }
     }
 }

@@ -52,6 +52,8 @@ pub(crate) struct Cluster<'a> {
     password: Option<&'a str>,
     /// What follows the cluster's name in that of its peer Service.
     pub(crate) peer_suffix: &'static str,
+    /// How many times longer than with an empty database its pods may take to be replaced.
+    pub(crate) slowness: u32,
 }
 
 impl<'a> Cluster<'a> {
@@ -65,6 +67,7 @@ impl<'a> Cluster<'a> {
             clients: None,
             password: None,
             peer_suffix: "peer",
+            slowness: 1,
         }
     }
 
@@ -94,6 +97,11 @@ impl<'a> Cluster<'a> {
             peer_suffix: "headless",
             ..self
         }
+    }
+
+    /// The same cluster, with a database that takes minutes to load.
+    pub(crate) fn with_large_database(self) -> Self {
+        Self { slowness: 10, ..self }
     }
 
     /// The same cluster, in plain text.

@@ -3,6 +3,7 @@
 //! Each task runs in the background, so a slow request never delays the loop. Once per iteration, its `update` derives the
 //! task's input from a [`MemberView`].
 
+mod applied_index;
 mod auth;
 mod downgrade;
 mod failover;
@@ -23,6 +24,7 @@ use std::sync::Arc;
 use muster_api::HexId;
 use muster_api::protocol::status_report::{DataHash, DiskReport};
 
+use self::applied_index::AppliedIndex;
 use self::auth::Auth;
 use self::downgrade::Downgrade;
 use self::failover::Failover;
@@ -41,6 +43,7 @@ use crate::kubernetes::{EventWriter, Publisher};
 /// All maintenance tasks of one agent.
 #[derive(Debug)]
 pub(crate) struct Maintenance {
+    applied_index: AppliedIndex,
     auth: Auth,
     password: RootPassword,
     users: Users,
@@ -63,6 +66,7 @@ impl Maintenance {
     /// The etcd options cannot be parsed.
     pub(crate) fn start(ctx: &Arc<Context>, publisher: &Publisher, events: &EventWriter) -> anyhow::Result<Self> {
         Ok(Self {
+            applied_index: AppliedIndex::start(ctx),
             auth: Auth::start(ctx, publisher.auth.clone()),
             password: RootPassword::start(ctx),
             users: Users::start(ctx, publisher.users.clone())?,
@@ -81,6 +85,7 @@ impl Maintenance {
     /// Updates the input of every task. The view is read-only, so a changed WAL marker is returned for the caller to record.
     pub(crate) fn update(&mut self, view: &MemberView<'_>) -> Option<WalMarker> {
         let marker = self.wal_upgrade.update(view);
+        self.applied_index.update(view);
         self.downgrade.update(view);
         self.failover.update(view);
         self.former_alarms.update(view);

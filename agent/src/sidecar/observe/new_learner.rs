@@ -28,41 +28,12 @@ impl Observer {
     async fn is_stalled(&self) -> bool {
         let url = self.ctx.local_url();
         let page = MetricsPage::read(&url, METRICS_PORT, METRICS_TIMEOUT).await;
-        page.is_ok_and(|page| has_applied_snapshot(&page))
+        page.is_ok_and(|page| page.has_applied_snapshot())
             && self
                 .ctx
                 .requests
                 .status(&url, FRESHNESS, sleep(RESPONSE_TIMEOUT))
                 .await
                 .is_err()
-    }
-}
-
-fn has_applied_snapshot(page: &MetricsPage) -> bool {
-    let some = |name| page.sum(name, "").is_some_and(|count| count > 0.0);
-    some("etcd_network_snapshot_receive_success")
-        && some("etcd_server_proposals_applied_total")
-        && !some("etcd_server_snapshot_apply_in_progress_total")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_member_that_gets_the_log_or_is_in_the_middle_of_a_snapshot_is_left_alone() {
-        for (received, applying, applied, done) in [
-            (0, 0, 50, false),
-            (1, 0, 0, false),
-            (1, 1, 50, false),
-            (1, 0, 128, true),
-        ] {
-            let page = format!(
-                "etcd_network_snapshot_receive_success{{From=\"a0\"}} {received}\n\
-                 etcd_server_snapshot_apply_in_progress_total {applying}\n\
-                 etcd_server_proposals_applied_total {applied}\n"
-            );
-            assert_eq!(has_applied_snapshot(&page.as_str().into()), done, "{page}");
-        }
     }
 }

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::fs::File;
 use std::path::PathBuf;
 use std::process::Output;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
@@ -20,6 +21,8 @@ pub(crate) struct Plugin<'a> {
     pub(crate) path: OsString,
     /// The folder for the files that it writes.
     pub(crate) folder: PathBuf,
+    /// The timeout of each command.
+    pub(crate) timeout: Duration,
 }
 
 impl<'a> Plugin<'a> {
@@ -38,7 +41,12 @@ impl<'a> Plugin<'a> {
             std::fs::remove_dir_all(&folder)?;
         }
         std::fs::create_dir_all(&folder)?;
-        Ok(Self { cx, path, folder })
+        Ok(Self {
+            cx,
+            path,
+            folder,
+            timeout: secs(300),
+        })
     }
 
     fn command(&self, line: &str) -> Command {
@@ -52,7 +60,7 @@ impl<'a> Plugin<'a> {
     /// Runs a command, whatever its exit code.
     pub(crate) async fn run(&self, line: &str) -> Result<Output> {
         self.cx.step(format!("kubectl muster {line}"));
-        let output = tokio::time::timeout(secs(900), self.command(line).output()).await;
+        let output = tokio::time::timeout(self.timeout, self.command(line).output()).await;
         Ok(output.with_context(|| format!("kubectl muster {line} does not end"))??)
     }
 

@@ -26,7 +26,7 @@ pub(crate) async fn replace(cluster: &Cluster<'_>, old: &BTreeMap<String, String
     let size = cluster.uids().await?.len().try_into()?;
     cluster.cx.step(format!("kubectl {kubectl}"));
     cluster.cx.kubectl.run_line(kubectl).await?;
-    until("the pods to be replaced", secs(900), async || {
+    until("the pods to be replaced", secs(180) * cluster.slowness, async || {
         let now = cluster.uids().await?;
         let left = old
             .iter()
@@ -35,5 +35,5 @@ pub(crate) async fn replace(cluster: &Cluster<'_>, old: &BTreeMap<String, String
         Ok(())
     })
     .await?;
-    cluster.converged(size, secs(300)).await.map(drop)
+    cluster.converged(size, secs(60) * cluster.slowness).await.map(drop)
 }

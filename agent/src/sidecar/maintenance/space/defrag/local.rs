@@ -49,6 +49,10 @@ pub(in super::super) async fn defragment(ctx: &Context) -> Result<()> {
             "the member got no turn to restart, which needs the API server, and all other members and their agents running and connected"
         );
     }
+    ensure!(
+        stage.borrow().is_some(),
+        "the member leads, and the leadership transfer failed"
+    );
     let result = after_turn(ctx).await;
     ctx.defragmentation.send_replace(Some(Finished));
     sleep(TIME_TO_RETURN).await;

@@ -41,10 +41,8 @@ impl Totals {
 
 /// Runs each row ten times with assisted leader changes and once without, on the chart's cluster, which has no operator.
 pub(super) async fn measure(cx: &Ctx) -> Result<()> {
-    let (cluster, helm) = (
-        cx.cluster("demo").without_tls(),
-        Helm::new(cx, "demo", "deploy/etcd-chart").await?,
-    );
+    let cluster = cx.cluster("demo").without_tls().of_chart();
+    let helm = Helm::new(cx, "demo", "deploy/etcd-chart").await?;
     let (mut verb, mut failed) = ("install", 0);
     for size in [3, 5] {
         for (change, rounds) in [("Assisted", percent()?.div_ceil(10)), ("Standard", 1)] {
@@ -81,12 +79,7 @@ pub(super) async fn measure(cx: &Ctx) -> Result<()> {
 
 /// Starts 100 writes a second, half through the Service and half to the list of members.
 async fn start_load(cluster: &Cluster<'_>, size: u32) -> Result<Load> {
-    // The chart's peer Service has another name than the operator's.
-    let members = Vec::from_iter(
-        member_urls(cluster, 0..size)
-            .iter()
-            .map(|url| url.replace("-peer.", "-headless.")),
-    );
+    let members = member_urls(cluster, 0..size);
     let groups = [
         Group::of("the Service", 5, &[service_url(cluster)], 10, Request::Put),
         Group::of("the members", 2, &members, 25, Request::Put),

@@ -71,9 +71,12 @@ async fn under_api_server(cx: &Ctx) -> Result<()> {
 impl<'a> Day<'a> {
     /// Fills a cluster until its file is close enough to the quota for an automatic defragmentation, and starts the load.
     async fn begin(cx: &'a Ctx, live_keys: u32, quota: &str, rate: u32) -> Result<Self> {
-        let cluster = cx.cluster("demo").with_tls();
+        let cluster = cx.cluster("demo").with_tls().with_large_database();
         let mut manifest = manifest(&cluster, 3);
         manifest["spec"]["storage"] = json!({ "size": "20Gi", "quota": quota });
+        // The restarts guide asks for twice a pod's time to return, plus 30 s. On two cores, that is 120 s for each million keys.
+        let grace = 2 * (120 * live_keys / 1_000_000) + 30;
+        manifest["spec"]["podTemplate"]["spec"]["terminationGracePeriodSeconds"] = json!(grace);
         // It is turned on for its own row.
         manifest["spec"]["defragmentation"] = json!({ "mode": "Manual" });
         cx.kubectl.apply(&manifest).await?;

@@ -54,11 +54,16 @@ impl Operation {
             Self::Compaction => free_spare_keys(cluster, spare_keys).await?,
             Self::AutomaticDefragmentation => {
                 patch(cluster, &json!({ "defragmentation": null })).await?;
-                let sizes = until_every("small files", secs(900), secs(3), async || small_files(cluster).await).await?;
+                let sizes =
+                    until_every("small files", secs(2_400), secs(3), async || small_files(cluster).await).await?;
                 cx.note(format!("the files have {sizes:?} MB"));
             }
             Self::PluginDefragmentation => {
-                Plugin::new(cx)?.tell("defrag demo").await?;
+                let plugin = Plugin {
+                    timeout: secs(2_400),
+                    ..Plugin::new(cx)?
+                };
+                plugin.tell("defrag demo").await?;
                 small_files(cluster).await?;
             }
             Self::PlainDefragmentation => {
