@@ -259,8 +259,8 @@ pub(crate) struct Keep {
     pub(crate) monthly: Option<usize>,
 }
 
-/// The check for a source that is left over from an earlier restore. The etcd chart passes these in the environment, because its
-/// values may name an older image, which would reject the flags.
+/// The check for a source that is left over from an earlier restore. Jobs get these in the environment, because they may run an
+/// older image, which would reject the flags.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct PinArguments {
     /// Stop if a restored cluster has saved snapshots with this --pin under --own-name
@@ -272,7 +272,10 @@ pub(crate) struct PinArguments {
     /// Store to which the new cluster is backed up [default: --store]
     #[arg(long, env = "MUSTER_OWN_STORE", value_name = "URL", value_parser = store_url, requires = "own_name")]
     pub(crate) own_store: Option<Url>,
-    /// Restore in spite of --pin, as long as this is the newest of those snapshots
+    /// Get those snapshots from a `restore --list-only` that can read their store
+    #[arg(long, env = "MUSTER_OWN_LISTED", requires = "own_name", conflicts_with = "own_store")]
+    pub(crate) own_listed: bool,
+    /// Restore in spite of --pin: always with `any`, or as long as this is the newest of those snapshots
     #[arg(long, env = "MUSTER_INSTEAD_OF", value_name = "KEY", requires = "own_name")]
     pub(crate) instead_of: Option<String>,
 }
@@ -300,6 +303,9 @@ pub(crate) struct RestoreArguments {
     /// Report it if the store goes further than the snapshot at --key, as --latest-of does
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) report_store_end: bool,
+    /// Restore nothing, but list the snapshots of --latest-of for a `restore --own-listed`
+    #[arg(long, requires = "latest_of", requires = "unless_voter")]
+    pub(crate) list_only: bool,
     /// Upload URL of the first member's agent, for example `http://db-0.db-peer.NAMESPACE.svc:2386/snapshot`
     #[arg(long, value_name = "URL")]
     pub(crate) to: Url,

@@ -83,6 +83,9 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
             conclude(&arguments.result.file, saved.map(BackupResult::Saved))
         }
         BackupCommand::Archive(arguments) => archiver::run(arguments, patience, shutdown).await,
+        BackupCommand::Restore(arguments) if arguments.list_only => {
+            unless(&shutdown, commands::restore::list_only(&arguments, patience)).await
+        }
         BackupCommand::Restore(arguments) => {
             if !unless(&shutdown, commands::restore::is_needed(&arguments, patience)).await? {
                 return Ok(());

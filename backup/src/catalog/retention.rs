@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
+use muster_api::catalog::RESTORED;
 use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::values::time;
 
@@ -20,6 +21,59 @@ pub(crate) fn deletable(history: &History, new: &SavedSnapshot, keep: Keep, now:
     let replaced = history.snapshots.iter().filter(is_replaced);
     deletable.extend(replaced.filter(|it| history.is_orphan(it, now)).cloned());
     deletable
+}
+
+/// The snapshot that a full store gives up next, if the cluster whose `last` good snapshot this is was restored or recovered.
+///
+/// The schedule's snapshots of earlier clusters then count towards its retention. The newest of each such cluster always stays, and
+/// takes one of the places of `keep.last`.
+pub(crate) fn expendable<'a>(history: &'a History, last: &SavedSnapshot, keep: Keep) -> Option<&'a SavedSnapshot> {
+    let is_own = |entry: &SavedSnapshot| {
+        governs(
+            entry,
+            last.schedule.as_deref(),
+            last.instance.as_deref(),
+            last.cluster_id,
+            last.revision,
+        )
+    };
+    let first = history
+        .snapshots
+        .iter()
+        .find(|entry| entry.cluster_id == last.cluster_id)?;
+    if first.revision < RESTORED {
+        return None;
+    }
+    let of_cluster = |id: HexId| history.snapshots.iter().filter(move |entry| entry.cluster_id == id);
+    // A cluster that ran beside this one, as the original does beside a drill, is no predecessor.
+    let is_predecessor =
+        |id: HexId| of_cluster(id).all(|entry| entry.taken_at < first.taken_at && entry.revision < first.revision);
+    let is_inherited = |entry: &SavedSnapshot| entry.schedule == last.schedule && is_predecessor(entry.cluster_id);
+    let is_outdone = |entry: &SavedSnapshot| {
+        of_cluster(entry.cluster_id)
+            .any(|other| !other.doubtful && other.taken_at > entry.taken_at && other.revision >= entry.revision)
+    };
+    let counted = history
+        .snapshots
+        .iter()
+        .rev()
+        .filter(|entry| entry.taken_at <= last.taken_at && (is_own(entry) || is_inherited(entry)));
+    let (candidates, spared): (Vec<_>, Vec<_>) = counted.partition(|entry| is_own(entry) || is_outdone(entry));
+    let times: Option<Vec<_>> = candidates
+        .iter()
+        .map(|entry| time::parse_lenient(&entry.taken_at))
+        .collect();
+    let places = keep.last.map(|places| places.saturating_sub(spared.len()));
+    let kept = kept(&times?, Keep { last: places, ..keep });
+    let needed = history.needed_bases();
+    let may_go = |at: usize, entry: &SavedSnapshot| {
+        !kept.contains(&at) && entry.key != last.key && !needed.contains(entry.key.as_str())
+    };
+    let (_, oldest) = candidates
+        .into_iter()
+        .enumerate()
+        .rfind(|(at, entry)| may_go(*at, entry))?;
+    Some(oldest)
 }
 
 /// Whether `entry` falls under the retention of this schedule, for the etcd cluster `id` at this revision.
@@ -114,6 +168,45 @@ mod tests {
             .into_iter()
             .map(|at| times[at].strftime("%m-%d %H").to_string())
             .collect()
+    }
+
+    #[test]
+    fn a_full_store_counts_the_predecessors_snapshots_but_keeps_the_newest_of_each() {
+        // Each letter is the cluster of an hour's snapshot. a and e began empty, and the others were restored.
+        for (clusters, limit, expected) in [
+            ("aaab", 3, Some(0)),
+            ("aabb", 3, Some(0)),
+            ("abbb", 3, Some(1)),
+            ("abcc", 3, Some(2)),
+            ("aab", 3, None),
+            ("ab", 1, None),
+            ("aaae", 3, None),
+            ("aabab", 2, None),
+        ] {
+            let entry = |(hour, cluster): (usize, char)| {
+                let id = i64::from(cluster.to_digit(16).unwrap());
+                let revision = if "ae".contains(cluster) { id } else { id * RESTORED };
+                let entry = serde_json::json!({
+                    "key": hour.to_string(), "takenAt": format!("2027-01-01T0{hour}:00:00Z"), "revision": revision, "schedule": "s",
+                    "clusterID": cluster, "etcdVersion": "3.6.16", "size": 1, "storedSize": 1, "sha256": "",
+                });
+                serde_json::from_value(entry).unwrap()
+            };
+            let history = History {
+                snapshots: clusters.chars().enumerate().map(entry).collect(),
+                ..History::default()
+            };
+            let keep = Keep {
+                last: Some(limit),
+                ..Keep::default()
+            };
+            let found = expendable(&history, history.snapshots.last().unwrap(), keep);
+            assert_eq!(
+                found,
+                expected.map(|hour: usize| &history.snapshots[hour]),
+                "{clusters}"
+            );
+        }
     }
 
     #[test]

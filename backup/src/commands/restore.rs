@@ -7,8 +7,8 @@
 
 use std::time::Duration;
 
+use http_body_util::BodyExt as _;
 use http_body_util::channel::Channel;
-use http_body_util::{BodyExt as _, Empty};
 use hyper::body::Bytes;
 use hyper::{Method, StatusCode};
 use muster_api::Reason;
@@ -19,14 +19,15 @@ use muster_api::protocol::status_report::{SeatPhase, StatusReport};
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
 use crate::restore::payload::Payload;
-use crate::restore::pin;
 use crate::restore::rebuild::{Rebuild, Users, Wanted};
 use crate::restore::source::ChosenSnapshot;
 use crate::restore::upload::{Body, Broken, FoundingSeat};
+use crate::restore::{own_snapshots, pin};
 use crate::store::{SnapshotStore, is_own};
 
 /// Interval between requests to the seat.
 const PAUSE: Duration = Duration::from_secs(2);
+const LIST_INTERVAL: Duration = Duration::from_secs(10);
 /// The number of retries after a failed transfer.
 const MORE_ATTEMPTS: usize = 4;
 /// Timeout for the seat to write the received snapshot to its disk.
@@ -49,12 +50,12 @@ enum UploadError {
 pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Result<BackupResult, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
     let seat = FoundingSeat::new(&arguments.to, &arguments.certificates)?;
-    if !arguments.users_from.is_empty() {
-        // Wait first, so that the users are current however long the seat takes.
+    if !arguments.users_from.is_empty() || arguments.pinned.own_listed {
+        // Wait first, so that the users are current, and the list has its full time to arrive, however long the seat takes.
         wait_for(&seat, patience).await?;
     }
     let snapshot = prepare(&store, arguments, patience).await?;
-    pin::check(arguments, &snapshot.source(), patience).await?;
+    pin::check(&store, arguments, &snapshot.source(), patience).await?;
     let result = match &snapshot {
         Payload::Stored(ChosenSnapshot::Own(saved, _)) => BackupResult::HandedIn((**saved).clone()),
         Payload::Stored(ChosenSnapshot::Foreign { .. }) => BackupResult::Imported(snapshot.source()),
@@ -101,7 +102,9 @@ pub(crate) async fn is_needed(arguments: &RestoreArguments, patience: Duration) 
         while !get(&agent, patience).await.is_ok_and(|(_, text)| is_voter(&text)) {
             tokio::time::sleep(PAUSE).await;
         }
-        tracing::warn!("the cluster already exists and keeps its data, so nothing is restored");
+        if !arguments.list_only {
+            tracing::warn!("the cluster already exists and keeps its data, so nothing is restored");
+        }
     };
     tokio::select! {
         asked = wait_for(&seat, patience) => asked.map(|()| true),
@@ -109,15 +112,23 @@ pub(crate) async fn is_needed(arguments: &RestoreArguments, patience: Duration) 
     }
 }
 
+/// Keeps the seat supplied with the list of a cluster's snapshots, until it needs no snapshot.
+///
+/// # Errors
+/// A setting cannot be used.
+pub(crate) async fn list_only(arguments: &RestoreArguments, patience: Duration) -> Result<(), BackupError> {
+    while is_needed(arguments, patience).await? {
+        if let Err(error) = own_snapshots::send(arguments, patience).await {
+            tracing::warn!("{error}");
+        }
+        // The agent forgets the list when it restarts.
+        tokio::time::sleep(LIST_INTERVAL).await;
+    }
+    Ok(())
+}
+
 async fn get(seat: &FoundingSeat, patience: Duration) -> Result<(StatusCode, String), Broken> {
-    let asked = async {
-        let mut connection = seat.connect().await?;
-        connection
-            .ask(Method::GET, None, Empty::new().map_err(|never| match never {}).boxed())
-            .await
-    };
-    let asked = tokio::time::timeout(patience, asked).await;
-    asked.unwrap_or_else(|_| Err(Broken(format!("timed out after {} s", patience.as_secs()))))
+    seat.request(Method::GET, String::new(), patience).await
 }
 
 /// Finds or builds the snapshot, once for all attempts, and before a seat waits for its bytes.

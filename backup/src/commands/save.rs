@@ -234,9 +234,11 @@ async fn make_room(
                 .await
                 .is_ok_and(|data| data.meta.size == last.stored_size)
             {
-                store
-                    .delete(&retention::deletable(&history, last, arguments.keep, now), gone)
-                    .await;
+                let mut deletable = retention::deletable(&history, last, arguments.keep, now);
+                if deletable.is_empty() {
+                    deletable.extend(retention::expendable(&history, last, arguments.keep).cloned());
+                }
+                store.delete(&deletable, gone).await;
                 break;
             }
         }

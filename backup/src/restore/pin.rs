@@ -1,23 +1,28 @@
 //! Stops the restore of a pinned source that was left in the values or the manifest after an earlier restore.
 //!
 //! A confirmation names the newest snapshot that it passes over, so one that is left behind too confirms no later restore.
+//! Only `any` confirms every restore, for scripts.
 
 use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
+use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::protocol::names::RESTORE_INSTEAD_OF;
-use muster_api::protocol::snapshot_source::SnapshotSource;
+use muster_api::protocol::snapshot_source::{INSTEAD_OF_ANY, SnapshotSource};
+use muster_api::values::time;
 
-use crate::cli::{RestoreArguments, StoreArguments};
+use super::own_snapshots;
+use crate::cli::RestoreArguments;
 use crate::error::BackupError;
-use crate::store::SnapshotStore;
+use crate::store::{SnapshotStore, is_own};
 
-/// Compares `source` with the backups under the new cluster's own name.
+/// Compares `source`, which is in `store`, with the backups under the new cluster's own name.
 ///
 /// # Errors
-/// The user must choose, or those backups cannot be listed.
+/// The user must choose, or `store` cannot be listed.
 pub(crate) async fn check(
+    store: &SnapshotStore,
     arguments: &RestoreArguments,
     source: &SnapshotSource,
     patience: Duration,
@@ -26,52 +31,71 @@ pub(crate) async fn check(
     let (Some(pin), Some(own)) = (&pinned.pin, &pinned.own_name) else {
         return Ok(());
     };
-    let store = StoreArguments {
-        url: pinned.own_store.as_ref().unwrap_or(&arguments.store.url).clone(),
-        ..arguments.store.clone()
-    };
-    let unlisted = |error: &BackupError| format!("cannot check {} for later snapshots of {own}: {error}", store.url);
-    let catalog = match SnapshotStore::open(&store, patience)?.snapshot_catalog(own).await {
-        Ok(catalog) => catalog,
-        // These credentials have found the source, and may be limited to it.
-        Err(error) if error.reason == Reason::StoreRefused && pinned.own_store.is_none() => {
-            tracing::warn!("{}", unlisted(&error));
-            return Ok(());
-        }
-        Err(error) => return Err(BackupError::new(error.reason, unlisted(&error))),
-    };
-    let newest = catalog.passed_over(pin, source, Timestamp::now());
-    let Some(newest) = newest.filter(|it| Some(&it.key) != pinned.instead_of.as_ref()) else {
+    if pinned.instead_of.as_deref() == Some(INSTEAD_OF_ANY) {
+        return Ok(());
+    }
+    let catalog = own_snapshots::read(store, arguments, own, patience).await?;
+    let Some(last) = catalog.passed_over(pin, source, Timestamp::now()) else {
         return Ok(());
     };
-    let (named, later) = (source.key.as_deref().unwrap_or_default(), &newest.key);
-    let (namespace, name) = own.split_once('/').unwrap_or_default();
+    if pinned.instead_of.as_ref() == Some(&last.key) {
+        return Ok(());
+    }
+    let key = source.key.as_deref().unwrap_or_default();
+    if is_own(key)
+        && let Some((cluster, _)) = key.rsplit_once('/')
+        && let Ok(sources) = store.snapshot_catalog(cluster).await
+        && sources.has_moved_on(source, &catalog, last)
+    {
+        tracing::info!(
+            "the source has changed since it was last restored, and is later than {}",
+            last.key
+        );
+        return Ok(());
+    }
     // Only the etcd chart's Job has to end by itself.
-    let (setting, choices) = match arguments.unless_voter {
-        Some(_) => (
-            "startFromSnapshot",
-            format!(
-                "For the newest data, keep only enabled under startFromSnapshot. For the named data, remove any latestOf, and \
-                 set snapshotFilename: \"{named} instead of {later}\". Then upgrade the release."
-            ),
-        ),
-        None => (
-            "spec.bootstrap.restore",
-            format!(
-                "For the newest data, re-create the EtcdCluster with only store, latestOf: {own} and until: {{end: true}} there. \
-                 For the named data, run `kubectl --namespace {namespace} annotate --overwrite etcdcluster {name} \
-                 {RESTORE_INSTEAD_OF}={later}`"
-            ),
-        ),
+    let is_of_chart = arguments.unless_voter.is_some();
+    Err(BackupError::new(
+        Reason::BackupAmbiguous,
+        question(source, own, last, is_of_chart),
+    ))
+}
+
+/// Asks for a choice between `source` and the `last` snapshot of the cluster `own`.
+fn question(source: &SnapshotSource, own: &str, last: &SavedSnapshot, is_of_chart: bool) -> String {
+    let named = source.key.as_deref().unwrap_or_default();
+    let SavedSnapshot { key, taken_at, .. } = last;
+    let (namespace, name) = own.split_once('/').unwrap_or_default();
+    let setting = if is_of_chart {
+        "startFromSnapshot"
+    } else {
+        "spec.bootstrap.restore"
+    };
+    let choices = if is_of_chart {
+        format!(
+            "For the cluster's own data, keep only enabled under startFromSnapshot. For the named data, remove any latestOf, and \
+             set snapshotFilename: \"{named} instead of {key}\". To restore the named source every time, append \" instead of any\" to \
+             latestOf or snapshotFilename. Then upgrade the release."
+        )
+    } else {
+        format!(
+            "For the cluster's own data, re-create the EtcdCluster with only its own store, latestOf: {own} and until: {{end: true}} \
+             there. To restore the named source every time, give the following annotation the value any. To restore it this time, run \
+             `kubectl --namespace {namespace} annotate --overwrite etcdcluster {name} {RESTORE_INSTEAD_OF}={key}`"
+        )
+    };
+    let comparison = if source.taken_at.as_deref().and_then(time::parse) > time::parse(taken_at) {
+        "The named data has the later time, but may not have changed since that restore"
+    } else {
+        "That is the later of the two"
     };
     let requested = SnapshotSource {
         source: format!("the source in {setting}"),
         ..source.clone()
     };
-    let message = format!(
-        "{} may be left over from an earlier restore, after which {own} saved {later} (taken at {}). Choose one. {choices}",
-        requested.describe(),
-        newest.taken_at
-    );
-    Err(BackupError::new(Reason::BackupAmbiguous, message))
+    format!(
+        "{} may be left over from an earlier restore. The last snapshot of {own} itself is {key} (taken at {taken_at}). {comparison}. \
+         Choose one. {choices}",
+        requested.describe()
+    )
 }

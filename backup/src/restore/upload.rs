@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http_body_util::combinators::BoxBody;
+use http_body_util::{BodyExt as _, Full};
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_LENGTH, HOST};
 use hyper::{Method, Request, StatusCode};
-use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource};
+use muster_api::protocol::snapshot_source::{LONGEST_OWN_SNAPSHOTS, SOURCE_HEADER, SnapshotSource};
 use muster_http::client::Connection;
 use muster_http::credentials::client_config;
 use rustls::pki_types::ServerName;
@@ -22,8 +23,8 @@ use crate::restore::payload::Payload;
 
 /// Timeout for connecting.
 const CONNECT: Duration = Duration::from_secs(10);
-/// Maximum size of a response, which is a short message or an agent's report.
-const LONGEST: usize = 64 << 10;
+/// Maximum size of a response, which is a short message, an agent's report or a list of snapshots.
+const LONGEST: usize = 2 * LONGEST_OWN_SNAPSHOTS;
 
 /// The body of a request.
 pub(crate) type Body = BoxBody<Bytes, Broken>;
@@ -78,6 +79,22 @@ impl FoundingSeat {
             path: url.path().to_owned(),
             tls,
         })
+    }
+
+    /// Sends a request with a short body, and returns the response's status code and message.
+    ///
+    /// # Errors
+    /// There is no response in time.
+    pub(crate) async fn request(
+        &self,
+        method: Method,
+        body: String,
+        patience: Duration,
+    ) -> Result<(StatusCode, String), Broken> {
+        let body = Full::from(body).map_err(|never| match never {}).boxed();
+        let asked = async { self.connect().await?.ask(method, None, body).await };
+        let asked = tokio::time::timeout(patience, asked).await;
+        asked.unwrap_or_else(|_| Err(Broken(format!("timed out after {} s", patience.as_secs()))))
     }
 
     /// Connects to the seat.

@@ -170,7 +170,32 @@ async fn a_pin_that_was_restored_before_needs_a_confirmation_that_names_the_newe
 
     let july = save_restored(&world, 2, &["--pin=p"]).await.key;
     assert!(world.failure(&confirmed).await.message.contains(&july));
-    assert_eq!(seat.talk.lock().unwrap().whole.len(), 2);
+    world
+        .run(&[&restore[..], &["--instead-of=any"]].concat())
+        .await
+        .unwrap();
+    assert_eq!(seat.talk.lock().unwrap().whole.len(), 3);
+}
+
+#[tokio::test]
+async fn a_second_store_that_is_out_of_reach_only_delays_a_restore() {
+    let world = World::new();
+    let seat = Seat::start(&[], &[], None).await;
+    let key = save(&world, 4, voter(), &[]).await.key;
+    let restore = [
+        "restore",
+        "--key",
+        &key,
+        "--pin=p",
+        "--own-name",
+        CLUSTER,
+        "--own-listed",
+        "--patience=3",
+        "--to",
+        &seat.url,
+    ];
+    world.run(&restore).await.unwrap();
+    assert_eq!(seat.talk.lock().unwrap().whole.len(), 1);
 }
 
 #[tokio::test]

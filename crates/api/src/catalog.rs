@@ -7,6 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::trace::RESTORED;
 use crate::HexId;
 use crate::protocol::backup_result::SavedSnapshot;
 pub use crate::protocol::restore_point::Point;

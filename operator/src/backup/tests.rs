@@ -158,7 +158,7 @@ fn a_backup_job_gets_its_store_endpoints_and_recipients() {
     let members = "https://db-0.db-peer.$(POD_NAMESPACE).svc:2379,https://db-1.db-peer.$(POD_NAMESPACE).svc:2379";
     let expected = format!(
         "save --store s3://bucket --settings /etc/muster/store --cluster $(POD_NAMESPACE)/db --endpoints {members} \
-         --instance u1 --pin=none --recipient age1x \
+         --instance u1 --recipient age1x \
          --recipient age1y {CERTIFICATES}"
     );
     assert_eq!(arguments(&pod), expected);

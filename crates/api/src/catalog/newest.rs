@@ -53,6 +53,26 @@ impl Catalog {
         (newest.pin.is_none() || snapshots.any(|it| it.pin.as_deref() == Some(pin))).then_some(newest)
     }
 
+    /// Whether `source`, which is from this catalog, is later than the `last` of another cluster's snapshots in `own`, and has writes
+    /// that that cluster was not restored with. A later time alone proves nothing, because an idle cluster goes on saving.
+    #[must_use]
+    pub fn has_moved_on(&self, source: &SnapshotSource, own: &Self, last: &SavedSnapshot) -> bool {
+        let time_of = |snapshot: &SavedSnapshot| time::parse(&snapshot.taken_at);
+        let is_later = source.taken_at.as_deref().and_then(time::parse) > time_of(last);
+        let of_restored = own
+            .snapshots
+            .iter()
+            .filter(|snapshot| snapshot.cluster_id == last.cluster_id);
+        let restored_by = of_restored.filter_map(time_of).min();
+        let confirmed = || self.snapshots.iter().filter(|snapshot| !snapshot.doubtful);
+        let earlier = confirmed().filter(|snapshot| time_of(snapshot) <= restored_by);
+        // If retention has deleted what was restored, the oldest snapshot has at least those writes.
+        let restored = earlier
+            .max_by_key(|snapshot| snapshot.revision)
+            .or_else(|| confirmed().min_by_key(|snapshot| time_of(snapshot)));
+        is_later && restored.is_some_and(|restored| source.revision > Some(restored.revision))
+    }
+
     /// The last point that can be restored of a snapshot's cluster, if that is after the snapshot.
     #[must_use]
     pub fn beyond(&self, snapshot: &SavedSnapshot) -> Option<&Point> {

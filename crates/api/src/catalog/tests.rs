@@ -126,3 +126,29 @@ fn a_pin_passes_over_the_newest_snapshot_only_if_it_may_have_been_restored_befor
         assert_eq!(found.map(|it| it.key.as_str()), wanted, "{folder}: {snapshots}");
     }
 }
+
+#[test]
+fn a_source_has_moved_on_if_it_is_later_and_has_writes_that_were_not_restored() {
+    // b was restored from a. The last snapshot of a is the source.
+    for (snapshots, expected) in [
+        ("a-5 b-9 a-6", true),
+        ("a-5 b-9 a-6 b-9 a-6", true),
+        ("b-9 a-5 a-6", true),
+        ("a-4 a-5 b-9 a-5", false),
+        ("a-5 b-9 a-6 b-9", false),
+        ("b-9 a-6", false),
+        ("b-9 a-4? a-6", false),
+    ] {
+        let [sources, own] = [0xa, 0xb].map(|id| {
+            let mut catalog = catalog(snapshots);
+            catalog.snapshots.retain(|snapshot| snapshot.cluster_id == HexId(id));
+            catalog
+        });
+        let source = SnapshotSource::from(sources.snapshots.last().unwrap());
+        assert_eq!(
+            sources.has_moved_on(&source, &own, own.snapshots.last().unwrap()),
+            expected,
+            "{snapshots}"
+        );
+    }
+}

@@ -10,7 +10,7 @@ use crate::protocol::backup_result::SavedSnapshot;
 use crate::values::time;
 
 /// Every restore, recovery and rollback, in every release, raises the revision above this.
-const RESTORED: i64 = 1_000_000_000;
+pub const RESTORED: i64 = 1_000_000_000;
 /// A snapshot's time is rounded down to a second, and comes from another clock than the archiver's.
 pub const SLACK: SignedDuration = SignedDuration::from_secs(2);
 

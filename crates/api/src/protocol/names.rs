@@ -286,6 +286,11 @@ impl Names {
         format!("{}-restore", self.cluster)
     }
 
+    /// The Job that lists the cluster's own snapshots for the restore Job, if they are in another store.
+    pub fn compare_job(&self) -> String {
+        format!("{}-compare", self.cluster)
+    }
+
     /// The pod of a seat, which is also the name of its etcd member.
     pub fn pod(&self, seat: u32) -> String {
         format!("{}-{seat}", self.cluster)

@@ -10,6 +10,15 @@ use crate::values::revision::SOME_LONG_REVISION;
 /// The HTTP header in which the sender of a snapshot describes it, as the JSON of a [`SnapshotSource`].
 pub const SOURCE_HEADER: &str = "muster-snapshot-source";
 
+/// The path on the founder's upload port at which one Job of a restore leaves a list of the cluster's own snapshots for the other,
+/// and that list's maximum size in bytes.
+pub const OWN_SNAPSHOTS_PATH: &str = "/own-snapshots";
+/// See [`OWN_SNAPSHOTS_PATH`].
+pub const LONGEST_OWN_SNAPSHOTS: usize = 1 << 20;
+
+/// The confirmation that a source is restored whatever the cluster has saved since.
+pub const INSTEAD_OF_ANY: &str = "any";
+
 /// The data that a cluster started from.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

@@ -48,6 +48,7 @@ pub(crate) fn build(
     let work = Work {
         task: "archive",
         arguments,
+        variables: vec![setting.pin()],
         store: &spec.store,
         settings: spec.job_settings(),
         load: Load::Archive,

@@ -7,7 +7,7 @@ use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::crd::logs::LogFormat;
-use muster_api::protocol::names::{CLIENT_PORT, Names, RESTORE_INSTEAD_OF, SNAPSHOT_PORT};
+use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, Names, RESTORE_INSTEAD_OF, SNAPSHOT_PORT};
 use muster_api::protocol::rollback::record::Request;
 use muster_api::protocol::workload::replicas;
 
@@ -103,6 +103,11 @@ impl Access {
     /// The URL at which the founder accepts a snapshot.
     pub(crate) fn snapshot_url(&self) -> String {
         format!("{}/snapshot", self.url(0, SNAPSHOT_PORT))
+    }
+
+    /// The URL of the founder's report, which is served without TLS.
+    pub(crate) fn status_url(&self) -> String {
+        format!("{}/status", self.url(0, AGENT_PORT)).replace("https:", "http:")
     }
 
     /// The URL at which a seat accepts the snapshot for a rollback.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::DeepMerge as _;
 use k8s_openapi::api::batch::v1::{Job, JobSpec};
 use k8s_openapi::api::core::v1::{
-    Container, EmptyDirVolumeSource, KeyToPath, PersistentVolumeClaimVolumeSource, PodSpec, PodTemplateSpec,
+    Container, EmptyDirVolumeSource, EnvVar, KeyToPath, PersistentVolumeClaimVolumeSource, PodSpec, PodTemplateSpec,
     ResourceRequirements, SecretVolumeSource, SecurityContext, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
@@ -75,6 +75,7 @@ impl JobSettings<'_> {
         let work = Work {
             task: "save",
             arguments,
+            variables: vec![self.pin()],
             store: &spec.store,
             settings: spec.job_settings(),
             load: if spec.verify { Load::Verify } else { Load::Stream },
@@ -97,12 +98,16 @@ impl JobSettings<'_> {
             self.access.endpoints(),
             "--instance".to_owned(),
             self.access.instance.clone(),
-            format!("--pin={}", self.access.pin.as_deref().unwrap_or(NO_PIN)),
         ];
         for recipient in &spec.recipients {
             arguments.extend(["--recipient".to_owned(), recipient.clone()]);
         }
         arguments
+    }
+
+    /// The variable with the data that the cluster's manifest names for a restore.
+    pub(crate) fn pin(&self) -> EnvVar {
+        value("MUSTER_PIN", self.access.pin.as_deref().unwrap_or(NO_PIN))
     }
 
     /// The init container that copies `muster-backup` to where a container with etcd's image can run it.
@@ -153,8 +158,8 @@ impl JobSettings<'_> {
         let variables = added.chain(work.store.settings.iter().map(|(name, text)| value(name, text)));
         let variables = variables.chain([field(NAMESPACE_VARIABLE, "metadata.namespace")]);
         // An apply with two variables of one name is refused.
-        let format =
-            json_logs(self.access.json_logs).filter(|own| work.settings.env.iter().all(|it| it.name != own.name));
+        let own = work.variables.iter().cloned().chain(json_logs(self.access.json_logs));
+        let own = own.filter(|own| work.settings.env.iter().all(|added| added.name != own.name));
         // Only etcd's image has the programs that verify a snapshot.
         let etcd_image = (work.load == Load::Verify).then_some(self.access.etcd_image.as_str());
         let install = etcd_image.map(|_| self.install(&work));
@@ -163,7 +168,7 @@ impl JobSettings<'_> {
             image: Some(etcd_image.unwrap_or(self.image).to_owned()),
             command: etcd_image.map(|_| vec![format!("{TRIAL_DIR}/muster-backup")]),
             args: Some(arguments),
-            env: Some(variables.chain(format).collect()),
+            env: Some(variables.chain(own).collect()),
             resources: Some(work.resources(&self.bounds)),
             security_context: Some(work.security()),
             volume_mounts: Some(mounts),
@@ -221,6 +226,8 @@ pub(crate) struct Work<'a> {
     pub(crate) task: &'static str,
     /// The arguments other than those for the store and the certificates.
     pub(crate) arguments: Vec<String>,
+    /// Settings that a pinned image of an earlier release would reject as flags.
+    pub(crate) variables: Vec<EnvVar>,
     pub(crate) store: &'a BackupStore,
     pub(crate) settings: BackupJob,
     pub(crate) load: Load,

@@ -4,6 +4,7 @@ use k8s_openapi::api::batch::v1::{Job, JobSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use muster_api::crd::backup::restore::Restore;
 use muster_api::crd::backup::store::BackupStore;
+use muster_api::crd::backup::{BackupJob, EtcdBackupSpec};
 use muster_api::protocol::restore_point::PinnedPoint;
 use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::version::Version;
@@ -11,6 +12,7 @@ use muster_api::values::version::Version;
 use super::access::OWN_NAMESPACE;
 use super::build::{JobSettings, KEPT_SECONDS, RESOLVE, TRIAL_DIR, Work};
 use super::resources::Load;
+use crate::k8s::container::value;
 
 /// The number of retries of a restore, which is retried until the user has fixed the problem.
 const ENDLESS: i32 = 1_000_000;
@@ -45,20 +47,42 @@ pub(super) enum Retry {
 }
 
 impl JobSettings<'_> {
-    /// The Job for one step of a restore from `store`.
+    /// The Job that lists the cluster's own snapshots, with the store and the settings of its `backups`, for the Job of a restore.
+    pub(crate) fn compare(&self, owner: OwnerReference, backups: &EtcdBackupSpec) -> Job {
+        let work = Work {
+            task: "restore",
+            arguments: vec![
+                "--list-only".to_owned(),
+                format!("--latest-of={OWN_NAMESPACE}/{}", self.access.names),
+                format!("--to={}", self.access.snapshot_url()),
+                format!("--unless-voter={}", self.access.status_url()),
+            ],
+            variables: Vec::new(),
+            store: &backups.store,
+            settings: BackupJob {
+                active_deadline_seconds: None,
+                ..backups.job_settings()
+            },
+            load: Load::Stream,
+        };
+        self.restore_job(&self.access.names.compare_job(), owner, work, Retry::UntilSuccess)
+    }
+
+    /// The Job for one step of a restore from `store`. `has_compare_job` says whether that Job runs beside it.
     pub(crate) fn restore(
         &self,
         owner: OwnerReference,
         restore: &Restore,
         store: &BackupStore,
         step: &RestoreStep,
+        has_compare_job: bool,
     ) -> Job {
         let founder = |version: &Version| {
             let (version, to) = (version.to_string(), self.access.snapshot_url());
             ["--etcd-version".to_owned(), version, "--to".to_owned(), to]
         };
         let flag = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
-        let (task, load, mut arguments) = match step {
+        let (task, load, arguments) = match step {
             RestoreStep::Resolve { latest_of } => (RESOLVE, Load::Stream, flag("--latest-of", latest_of)),
             RestoreStep::ResolvePoint { latest_of, target } => {
                 let mut arguments = flag("--latest-of", latest_of);
@@ -90,14 +114,19 @@ impl JobSettings<'_> {
                 ("restore", Load::Stream, arguments)
             }
         };
-        if let Some(pin) = self.access.pin.as_ref().filter(|_| task != RESOLVE) {
-            let own = format!("--own-name={OWN_NAMESPACE}/{}", self.access.names);
-            arguments.extend([format!("--pin={pin}"), own]);
-            arguments.extend(self.access.instead_of.iter().map(|key| format!("--instead-of={key}")));
+        let mut variables = Vec::new();
+        if self.access.pin.is_some() && task != RESOLVE {
+            variables.extend([
+                self.pin(),
+                value("MUSTER_OWN_NAME", &format!("{OWN_NAMESPACE}/{}", self.access.names)),
+            ]);
+            variables.extend(self.access.instead_of.iter().map(|key| value("MUSTER_INSTEAD_OF", key)));
+            variables.extend(has_compare_job.then(|| value("MUSTER_OWN_LISTED", "true")));
         }
         let work = Work {
             task,
             arguments,
+            variables,
             store,
             settings: restore.job.clone().unwrap_or_default(),
             load,

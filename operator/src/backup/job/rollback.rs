@@ -77,6 +77,7 @@ impl JobSettings<'_> {
             format!("--to={}", access.rollback_url(&rollback.request)),
         ]);
         let work = Work {
+            variables: Vec::new(),
             task: "restore",
             arguments,
             store: &rollback.store,

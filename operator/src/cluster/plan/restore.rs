@@ -18,18 +18,20 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use k8s_openapi::jiff::Timestamp;
 use kube::{Resource, ResourceExt};
-use muster_api::crd::backup::BackupPhase;
 use muster_api::crd::backup::restore::Restore;
 use muster_api::crd::backup::store::BackupStore;
+use muster_api::crd::backup::{BackupPhase, EtcdBackupSpec};
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::digest;
 use muster_api::protocol::backup_result::BackupResult;
 use muster_api::protocol::birth::{BirthRecord, Founding, key};
 use muster_api::protocol::names::{BACKUP_OF, Names};
+use muster_api::protocol::snapshot_source::INSTEAD_OF_ANY;
 use muster_api::protocol::workload::POD_PLAN;
 use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::version::Version;
 
+use crate::backup::job::access::Access;
 use crate::backup::job::build::JobSettings;
 use crate::backup::job::observe::{JobEnd, JobView};
 use crate::backup::job::resources::ResourceBounds;
@@ -63,6 +65,8 @@ pub(crate) struct RestoreInput<'a> {
     pub(crate) job: Option<JobView>,
     /// The EtcdBackup that has the name [`Self::backup_name`].
     pub(crate) backup: Option<StoredBackup>,
+    /// The backups of the cluster's schedules, if [`Self::may_be_left_over`].
+    pub(crate) scheduled: Vec<EtcdBackupSpec>,
 }
 
 /// The writes of a restore, in their order.
@@ -127,6 +131,7 @@ impl<'a> RestoreInput<'a> {
             restore,
             job: None,
             backup: None,
+            scheduled: Vec::new(),
         })
     }
 
@@ -143,6 +148,17 @@ impl<'a> RestoreInput<'a> {
     /// Whether the plan builds a Job, whose default resources depend on the namespace.
     pub(crate) fn builds_job(&self) -> bool {
         self.without_source().is_none() && self.source().is_ok()
+    }
+
+    /// Whether the source is compared with the cluster's own snapshots.
+    pub(crate) fn may_be_left_over(&self, access: &Access) -> bool {
+        self.builds_job() && access.pin.is_some() && access.instead_of.as_deref() != Some(INSTEAD_OF_ANY)
+    }
+
+    /// The first scheduled backup that goes to another store than the source's.
+    pub(crate) fn backups_elsewhere(&self) -> Option<&EtcdBackupSpec> {
+        let (store, _) = self.source().ok()?;
+        self.scheduled.iter().find(|backup| backup.store.name() != store.name())
     }
 
     /// The plan, if it does not depend on the source of the snapshot.
@@ -178,14 +194,15 @@ impl<'a> RestoreInput<'a> {
     /// The Job for a step, annotated with [`SPEC_DIGEST`].
     fn wanted(&self, settings: &JobSettings<'_>, store: &BackupStore, step: &RestoreStep) -> Job {
         let owner = self.cluster.controller_owner_ref(&()).unwrap_or_default();
-        let mut job = settings.restore(owner, self.restore, store, step);
+        let has_compare_job = self.backups_elsewhere().is_some();
+        let mut job = settings.restore(owner, self.restore, store, step, has_compare_job);
         // Default resources follow the free quota, which the Job's own pod changes.
         let unfitted = JobSettings {
             bounds: ResourceBounds::default(),
             ..*settings
         };
         let spec = unfitted
-            .restore(OwnerReference::default(), self.restore, store, step)
+            .restore(OwnerReference::default(), self.restore, store, step, has_compare_job)
             .spec;
         let inputs = serde_json::to_vec(&(spec, self.set.annotations().get(POD_PLAN))).unwrap_or_default();
         job.annotations_mut().insert(SPEC_DIGEST.to_owned(), digest(&inputs));

@@ -328,15 +328,23 @@ fn every_source_but_the_clusters_own_newest_data_is_checked_for_being_left_over(
     ] {
         let restore = json!({ "store": { "url": "s3://b" }, "latestOf": of, "until": until, "timeline": timeline });
         let mut case = Case::new(restore);
-        assert!(!case.arguments().contains("--pin"), "resolve has no such flag");
         case.record
             .data
             .as_mut()
             .unwrap()
             .insert(key::RESOLVED.into(), "12@a".into());
-        assert_eq!(
-            case.arguments().split(' ').find_map(|it| it.strip_prefix("--pin=")),
-            pin
+        let mut pod = case.plan(0).create_job.unwrap().spec.unwrap().template.spec.unwrap();
+        let found = pod
+            .containers
+            .remove(0)
+            .env
+            .unwrap()
+            .into_iter()
+            .find(|variable| variable.name == "MUSTER_PIN");
+        assert_eq!(found.and_then(|variable| variable.value).as_deref(), pin);
+        assert!(
+            !case.arguments().contains("--pin"),
+            "an image of release 0.3.0 would reject it"
         );
     }
 }

@@ -53,6 +53,14 @@ impl HealthInput<'_> {
             let message = self.refused_copy().or_else(|| self.disk_fault(&seat.name));
             return trouble(Reason::SeatRefused, message.unwrap_or_else(|| sentence(seat)));
         }
+        if let Some(seat) = self
+            .status
+            .seats
+            .iter()
+            .find(|seat| seat.reason == Reason::AuthenticationUnsettled.name())
+        {
+            return trouble(Reason::AuthenticationUnsettled, sentence(seat));
+        }
         if let Some(message) = self.lost_certificates() {
             return trouble(Reason::CertificatesLost, message);
         }
