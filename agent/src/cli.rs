@@ -2,6 +2,7 @@
 
 use clap::{Parser, Subcommand};
 
+use crate::password_test::PasswordTest;
 use crate::pod::config::Config;
 use crate::process::logs::LogFormat;
 use crate::sidecar::install;
@@ -38,6 +39,8 @@ pub(crate) enum Command {
     },
     /// Exit with 1 unless the cluster can take a Helm upgrade or rollback. The etcd chart runs this as a hook.
     CheckUpgrade(Box<UpgradeCheck>),
+    /// Exit with 1 unless etcd refuses a client without the root password. The etcd chart runs this as a test.
+    CheckPassword(PasswordTest),
 }
 
 #[cfg(test)]

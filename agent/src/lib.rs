@@ -12,7 +12,7 @@
 //! - `sidecar`: the agent itself, which observes, asks `muster_membership`, and acts;
 //! - `launcher`: PID 1 of etcd's container;
 //! - `hook`: the preStop hook of that container;
-//! - `upgrade_check`: the etcd chart's Helm hook, which runs in a pod of its own.
+//! - `upgrade_check`: the etcd chart's Helm hook, which runs in a pod of its own. So does `password_test`.
 //!
 //! They share the others. `etcd`, `kubernetes`, `net` and `volume` do the I/O, and `socket` connects the pod's
 //! containers. `pod` reads the pod's settings, `process` has the runtime and the log, and `wording` fits advice to
@@ -27,6 +27,7 @@ mod hook;
 mod kubernetes;
 mod launcher;
 mod net;
+mod password_test;
 mod pod;
 mod process;
 mod sidecar;
@@ -68,6 +69,10 @@ async fn run_command(command: Command) -> anyhow::Result<ExitCode> {
         Command::CheckUpgrade(check) => {
             use_ring()?;
             return check.run().await;
+        }
+        Command::CheckPassword(test) => {
+            use_ring()?;
+            test.run().await?;
         }
         Command::Install { target } => sidecar::install::install(&target)?,
     }

@@ -94,6 +94,10 @@ impl Session {
         password.clone_into(&mut lock(&self.accepted));
     }
 
+    pub(crate) fn has_accepted(&self, password: &str) -> bool {
+        *lock(&self.accepted) == password
+    }
+
     pub(super) fn token(&self, url: &str) -> Arc<Token> {
         lock(&self.tokens).entry(url.to_owned()).or_default().clone()
     }

@@ -28,6 +28,8 @@ pub(crate) struct BirthStore {
     last: Mutex<Option<ConfigMap>>,
     /// The last record that was read. It is kept if the ConfigMap is deleted.
     known: Mutex<Option<BirthRecord>>,
+    /// The last record that named a cluster. It is kept if the ConfigMap is emptied, too.
+    last_claimed: Mutex<Option<BirthRecord>>,
     /// The highest revision that this agent has seen on any seat. Every write takes it into account.
     highest_revision: AtomicU64,
 }
@@ -55,6 +57,7 @@ impl BirthStore {
             api,
             last: Mutex::default(),
             known: Mutex::default(),
+            last_claimed: Mutex::default(),
             highest_revision: AtomicU64::new(0),
         }
     }
@@ -72,6 +75,12 @@ impl BirthStore {
         }
         if let (Some(record), Ok(mut known)) = (&record, self.known.lock()) {
             *known = Some(record.clone());
+        }
+        if let Some(record) = &record
+            && record.cluster_id().is_some()
+            && let Ok(mut last_claimed) = self.last_claimed.lock()
+        {
+            *last_claimed = Some(record.clone());
         }
         Ok(record.map(|r| seen(&r, &self.api.config.namespace, self.api.clock.now())))
     }
@@ -294,22 +303,23 @@ impl BirthStore {
         let missing = self.last.lock().is_ok_and(|last| last.is_none());
         let namespace = Some(self.api.config.namespace.clone());
         let transport = self.api.config.certificates.transport();
+        let names = self.api.config.names();
+        let cluster_id = HexId(cluster.0);
+        let known = self.last_claimed.lock().ok().and_then(|known| known.clone());
+        let mut known = known
+            .filter(|known| known.cluster_id() == Some(cluster_id))
+            .unwrap_or_else(|| BirthRecord::formed("", cluster_id));
+        let phase = Founding::Formed(Formed {
+            cluster_id,
+            claim: known.claim().cloned(),
+        });
         if missing {
-            let names = self.api.config.names();
-            let cluster_id = HexId(cluster.0);
-            let known = self.known.lock().ok().and_then(|known| known.clone());
-            let mut known = known
-                .filter(|known| known.cluster_id() == Some(cluster_id))
-                .unwrap_or_else(|| BirthRecord::formed("", cluster_id));
             // The rollback may have been canceled since, and the stopped members may be running again.
             known.unknown.retain(|key, _| key != REQUEST && key != PROGRESS);
             let record = BirthRecord {
                 namespace,
                 transport,
-                phase: Founding::Formed(Formed {
-                    cluster_id,
-                    claim: known.claim().cloned(),
-                }),
+                phase,
                 abandoned: known.abandoned.filter(|id| *id != cluster_id),
                 recover: None,
                 begun: false,
@@ -338,16 +348,18 @@ impl BirthStore {
             let body = kube::api::Patch::Apply(body);
             return with_timeout(self.api.config_maps.patch(&name, &apply, &body)).await;
         }
+        let seen_revisions = known.seen_revisions();
         self.write(|record| match record.phase {
+            // The installer's keys stay as it has written them.
             Founding::Unclaimed => Ok(BirthRecord {
-                phase: Founding::Formed(Formed {
-                    cluster_id: HexId(cluster.0),
-                    claim: None,
-                }),
+                phase,
                 namespace,
                 transport,
-                ..record.with_peer_service(&self.api.config.names())
+                restored_from: known.restored_from,
+                predecessors: known.predecessors,
+                ..record.with_peer_service(&names)
             }
+            .having_seen(seen_revisions)
             .with_own_token_key(own_token_key)),
             _ => Err(BirthFailure::Changed("it already names a cluster")),
         })

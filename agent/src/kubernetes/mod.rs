@@ -1,5 +1,5 @@
 //! The agent's access to the API server: the StatefulSet, pods, the birth record, EndpointSlices, the EtcdCluster's status,
-//! Events and the declared users.
+//! Events, the declared users and the chart's root password.
 
 mod birth_record;
 mod client;
@@ -14,6 +14,7 @@ mod pods;
 mod publish;
 mod quorum_check;
 mod replacement;
+mod root_secret;
 mod stateful_set;
 mod watches;
 mod workload;

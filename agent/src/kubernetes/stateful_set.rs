@@ -1,11 +1,11 @@
 //! The parts of the StatefulSet that agents need: the metadata, the replicas, the first ordinal, the emptyDir size
-//! limit and the rollout status.
+//! limit, the Secret of the root password and the rollout status.
 //!
 //! Nothing else is decoded, because the code to decode a pod template would be 20% of the executable.
 
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetOrdinals};
 use kube::api::ObjectMeta;
-use muster_api::protocol::names::CLAIM_TEMPLATE;
+use muster_api::protocol::names::{CLAIM_TEMPLATE, PASSWORD_VOLUME};
 use muster_api::protocol::workload::Replicated;
 use serde::Deserialize;
 
@@ -69,6 +69,13 @@ impl SeatSet {
                 .filter(|bytes| *bytes > 0.0)
                 .map_or(u64::MAX, |bytes| bytes as u64),
         )
+    }
+
+    /// The name and the key of the Secret from which the etcd chart's new pods get root's password.
+    pub(super) fn password_source(&self) -> Option<(&str, &str)> {
+        let mut volumes = self.spec.template.spec.volumes.iter();
+        let secret = &volumes.find(|volume| volume["name"] == PASSWORD_VOLUME)?["projected"]["sources"][0]["secret"];
+        secret["name"].as_str().zip(secret["items"][0]["key"].as_str())
     }
 
     /// Whether a rollout is in progress: some pods have an older template or do not exist yet.

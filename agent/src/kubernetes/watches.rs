@@ -10,6 +10,7 @@ use futures::StreamExt;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::runtime::watcher::{self, Event, watcher};
 use kube::{Api, Resource};
+use muster_api::protocol::birth::{BirthRecord, Founding};
 use muster_membership::Seat;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
@@ -31,6 +32,8 @@ pub(crate) struct Unchanged(pub(crate) Instant);
 pub(crate) struct WatchedRecord {
     /// This is about the record's data, and ignores the checks.
     pub(crate) unchanged: Unchanged,
+    /// Whether this very object was formed and is unclaimed now. A new object may be meant for the cluster that replaces this one.
+    pub(crate) was_emptied: bool,
     pub(crate) checks: BTreeMap<Seat, QuorumCheck>,
 }
 
@@ -40,6 +43,7 @@ impl Kubernetes {
         let scope = watcher::Config::default().fields(&format!("metadata.name={}", self.config.names().birth_record()));
         let mut known: Option<ConfigMap> = None;
         let mut unchanged = Unchanged(Instant::now());
+        let mut formed_uid = None;
         follow(self.config_maps, scope, move |event| {
             let record = match event {
                 Event::Apply(record) | Event::InitApply(record) => Some(record),
@@ -57,8 +61,21 @@ impl Kubernetes {
                 unchanged = Unchanged(Instant::now());
             }
             let checks = record.as_ref().map(quorum_check::checks_in).unwrap_or_default();
+            let uid = record.as_ref().and_then(|record| record.metadata.uid.clone());
+            let phase = record.as_ref().and_then(phase_of);
+            let was_emptied = phase == Some(Founding::Unclaimed) && uid.is_some() && uid == formed_uid;
+            if matches!(phase, Some(Founding::Formed(_))) {
+                formed_uid = uid;
+            }
             known = record;
-            send_change(&state, Some(WatchedRecord { unchanged, checks }));
+            send_change(
+                &state,
+                Some(WatchedRecord {
+                    unchanged,
+                    was_emptied,
+                    checks,
+                }),
+            );
         })
         .await;
     }
@@ -72,6 +89,11 @@ impl Kubernetes {
         })
         .await;
     }
+}
+
+fn phase_of(record: &ConfigMap) -> Option<Founding> {
+    let data = record.data.clone().unwrap_or_default();
+    Some(BirthRecord::from_data(&data).ok()?.phase)
 }
 
 /// Passes on the events of a watch for ever. A failure is passed on as `Init`, because the watch then starts over with a list.

@@ -222,7 +222,12 @@ impl WorkloadReader {
             has_order: replacement::order(set).is_some(),
             has_rollback: set.annotations().contains_key(rollback::HINT),
             early_compaction: EarlyCompaction::of(set),
-            defragmentation: Defragmentation::of(set),
+            // The copy of an ephemeral database would count against the pod's limits, and an evicted pod loses its data.
+            defragmentation: if set.size_limit().is_some() {
+                Defragmentation::MANUAL
+            } else {
+                Defragmentation::of(set)
+            },
             slow_disk_policy: SlowDiskPolicy::of(set),
             sick_member_policy: SickMemberPolicy::of(set),
             rolls: set.rolls(),

@@ -68,10 +68,6 @@ impl Agent {
         if !self.observer.lasting.accepts(&decision, &mut self.member, now) {
             decision = decide(&self.member.observed, &self.member.memory, now);
         }
-        if let Some(cure) = decision.reason.and_then(wording::cure_for) {
-            let words = cure.words(self.ctx.workload.settings().installer);
-            decision.why = format!("{}; {words}", decision.why);
-        }
         self.member.memory = decision.memory.clone();
         self.metrics.count(&decision);
         tracing::trace!(phase = ?decision.phase, needs = ?decision.needs, hint = ?self.member.observed.hint, "turn");
@@ -124,7 +120,11 @@ impl Agent {
     }
 
     /// Registers a preStop hook that waits for a response.
-    pub(super) fn add_hook(&mut self, hook: LeaveRequest) {
+    pub(super) async fn add_hook(&mut self, hook: LeaveRequest) {
+        let status = self.member.observed.local.fresh(self.ctx.now());
+        if status.is_some_and(|status| status.leader.is_some() && !status.learner) {
+            self.maintenance.prepare_next_pod().await;
+        }
         self.member.hooks.push(hook);
     }
 }

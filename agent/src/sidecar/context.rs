@@ -5,12 +5,14 @@ use std::time::{Duration, Instant};
 
 use muster_api::protocol::names::{CLIENT_PORT, Names};
 use muster_api::protocol::transport::PeerListener;
+use muster_api::protocol::workload::AuthWish;
 use muster_membership::{Defragmentation, Me, Seat, Time};
 use tokio::sync::watch;
 
 use crate::etcd::{Etcd, PendingRequests, is_disk_full};
 use crate::kubernetes::{BirthStore, Kubernetes, PeerAddress, WatchedRecord, WorkloadReader};
 use crate::pod::config::Config;
+use crate::pod::root_password::read_password;
 use crate::socket::server::LauncherHandle;
 use crate::volume::LastGood;
 
@@ -144,6 +146,15 @@ impl Context {
             image: self.config.etcd_image.clone(),
             options: self.config.options().unwrap_or_default(),
         }
+    }
+
+    /// The root password that an empty cluster is to start with, if it is to have one. It is empty while its Secret is missing.
+    pub(crate) fn first_password(&self) -> Option<String> {
+        if let Some(session) = self.etcd.session() {
+            return Some(session.wanted());
+        }
+        let is_requested = self.workload.settings().auth == AuthWish::On;
+        is_requested.then(|| read_password(&self.config.certificates.root_password()))
     }
 
     /// Whether etcd last exited because its disk was full.

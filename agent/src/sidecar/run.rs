@@ -122,7 +122,7 @@ impl WakeUps {
             Ok(()) = self.launcher.changed() => {}
             Ok(()) = self.hint.changed() => {}
             () = self.snapshot.notified() => {}
-            Some(hook) = self.socket.leaves.recv() => agent.add_hook(hook),
+            Some(hook) = self.socket.leaves.recv() => agent.add_hook(hook).await,
             Some(request) = self.socket.defrag_requests.recv() => agent.defragment(request),
         }
     }

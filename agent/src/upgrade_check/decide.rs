@@ -9,75 +9,16 @@ use k8s_openapi::api::core::v1::Pod;
 use muster_api::gate::{Act, Copies, Facts, Holders, Permit};
 use muster_api::protocol::birth::key;
 use muster_api::protocol::status_report::StatusReport;
-use muster_api::reasons::cure::{Cure, Installer};
+use muster_api::reasons::cure::{Cure, Installer, VolumeChanges};
 use muster_api::values::flags::{self, Target, allowed};
 use muster_api::values::version::{MinorVersion, Version};
 use muster_api::{EtcdClusterStatus, Names};
 
-use self::Kind::{Impossible, Risky, Unhealthy};
 use super::facts::{Change, Found, FoundPod, Lockout};
+use super::refusal::Kind::{Impossible, Risky, Unhealthy};
+use super::refusal::Refusal;
+use super::volumes;
 use super::votes::Votes;
-
-/// Why the change must not be made.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Refusal {
-    pub(super) kind: Kind,
-    /// A clause.
-    pub(super) cause: String,
-    /// Steps that make the same change safely.
-    pub(super) cure: Option<Cure>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
-    /// The change may become possible within moments.
-    Unhealthy,
-    /// It costs the quorum or data, which an administrator may accept.
-    Risky,
-    /// It cannot work.
-    Impossible,
-}
-
-impl Kind {
-    pub(super) fn because(self, cause: impl Into<String>) -> Refusal {
-        Refusal {
-            kind: self,
-            cause: cause.into(),
-            cure: None,
-        }
-    }
-}
-
-impl Refusal {
-    fn with(self, cure: Option<Cure>) -> Self {
-        Self { cure, ..self }
-    }
-}
-
-impl Lockout {
-    fn refusal(self, names: &Names) -> Refusal {
-        match self {
-            Self::LosesSecret => Impossible
-                .because(format!(
-                    "the data on the PVCs needs the root password in Secret {names}, and the new pods would not have it (if \
-                     that password is not in use, delete the Secret). Set auth.rbac.create=true, and copy the password into \
-                     auth.rbac.rootPassword or a Secret of your own"
-                ))
-                .with(Some(Cure::KeepPassword(names.to_string()))),
-            Self::NoPassword => Risky.because(
-                "the Secret in auth.rbac.existingSecret does not exist yet, or has no root password under its key. Create it \
-                 before the upgrade that names it. If the password is a new one, add the present one under the same key \
-                 followed by -previous",
-            ),
-            Self::Rejected => Risky.because(
-                "etcd rejects the root password of the new pods, which need the present one to change it. Add that to the \
-                 Secret in auth.rbac.existingSecret, under the password's key followed by -previous (by default \
-                 etcd-root-password-previous), or set auth.rbac.previousRootPassword beside rootPassword. If you have \
-                 just edited the Secret of the running pods, wait 2 min instead",
-            ),
-        }
-    }
-}
 
 /// # Errors
 /// The first reason against the change.
@@ -86,14 +27,16 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
     if found.lockout == Some(Lockout::LosesSecret) {
         return Err(Lockout::LosesSecret.refusal(names));
     }
-    found.fits(names, change).map_err(|cause| Impossible.because(cause))?;
-    found.keeps_storage(change)?;
-    found.takes_version(change)?;
+    found
+        .check_settings(names, change)
+        .map_err(|cause| Impossible.because(cause))?;
+    found.check_storage(names, change)?;
+    found.check_version(change)?;
     let replicas = found.replicas();
     let serves = found.pods.values().any(|pod| pod.facts.ready);
     let is_stuck = found.is_stuck(change);
     if is_stuck {
-        found.can_restart(names, change)?;
+        found.check_restart(names, change)?;
     }
     // A cluster that is hibernated, or has never started, has nothing to lose.
     if replicas == 0 || !(found.is_formed() || serves || is_stuck && !found.is_new()) {
@@ -121,13 +64,14 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
     if !found.replaces_pods(change) && change.replicas == replicas {
         return Ok(());
     }
-    found.is_settled(names)?;
-    found.keeps_minor_version(change)?;
-    found.takes_size(names, change)?;
+    found.check_partition(names, change)?;
+    found.check_settled(names)?;
+    found.check_minor_version(change)?;
+    found.check_size(names, change)?;
     match is_stuck {
         // There is no quorum left to lose, so all pods restart at once.
-        true => (0..replicas).try_for_each(|seat| found.permits(names, change, Act::EndPod(seat), 0..0)),
-        false => found.takes_rollout(names, change),
+        true => (0..replicas).try_for_each(|seat| found.check_gate(names, change, Act::EndPod(seat), 0..0)),
+        false => found.check_rollout(names, change),
     }
 }
 
@@ -147,7 +91,7 @@ pub(super) fn pods_to_restart(names: &Names, found: &Found, change: &Change) -> 
 
 impl Found {
     /// Checks what does not depend on the cluster's health.
-    fn fits(&self, names: &Names, change: &Change) -> Result<(), String> {
+    fn check_settings(&self, names: &Names, change: &Change) -> Result<(), String> {
         if self.set.as_ref().is_some_and(|set| set.is_operated) {
             return Err(format!(
                 "the operator runs {names} now: edit its EtcdCluster, and remove the chart from the release"
@@ -183,7 +127,7 @@ impl Found {
     }
 
     /// Checks that every running member can go to the new version.
-    fn takes_version(&self, change: &Change) -> Result<(), Refusal> {
+    fn check_version(&self, change: &Change) -> Result<(), Refusal> {
         let wanted = change.etcd_version;
         let reports = || self.pods.values().filter_map(|pod| pod.report.as_ref());
         let versions = reports().filter_map(|report| report.version.parse::<Version>().ok());
@@ -206,29 +150,92 @@ impl Found {
     }
 
     /// Checks that the PVC template stays.
-    fn keeps_storage(&self, change: &Change) -> Result<(), Refusal> {
-        if (self.set.as_ref()).is_none_or(|set| set.storage.as_ref() == Some(&change.storage)) {
+    fn check_storage(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
+        // Kubernetes would try to add the PVC to the running pods, and never replace them.
+        let adds_pvcs = !change.ephemeral && self.pods.values().any(|pod| pod.is_ephemeral);
+        let changes_template = self
+            .set
+            .as_ref()
+            .is_some_and(|set| set.storage.as_ref() != Some(&change.storage));
+        if adds_pvcs && self.is_new() {
+            let cure = changes_template.then_some(Cure::StartAgain);
+            return Err(Impossible
+                .because("persistence cannot be enabled for existing pods")
+                .with(cure));
+        }
+        if adds_pvcs || (changes_template && change.ephemeral && !self.is_new()) {
+            return Err(Impossible.because(
+                "persistence.enabled cannot change in a running cluster: revert it, or restore a snapshot into a new release \
+                 (docs/guides/etcd-chart-recovery.md)",
+            ));
+        }
+        if !changes_template {
             return Ok(());
         }
-        let unbound: Vec<_> = self
+        let cause = "Helm alone cannot change persistence, because a StatefulSet's PVC template is immutable: revert it, or see \
+                     \"Change the volumes\" in docs/guides/etcd-chart.md";
+        Err(Impossible.because(cause).with(self.cure_for_storage(names, change)))
+    }
+
+    /// The steps after which the PVCs are as the values say, or what must be done before those.
+    fn cure_for_storage(&self, names: &Names, change: &Change) -> Option<Cure> {
+        let mut changes = match (&self.set.as_ref()?.pvc_spec, &change.pvc_spec) {
+            (Some(old), Some(new)) => volumes::changes(self.bound_pvcs.range(..change.replicas), old, new),
+            _ => VolumeChanges::default(),
+        };
+        changes.unbound = self
             .pvcs
             .iter()
             .filter(|(_, pvc)| !pvc.bound)
             .map(|(seat, _)| *seat)
             .collect();
-        let is_idle = |seat: &u32| self.pods.get(seat).is_none_or(|pod| !pod.facts.scheduled);
+        if changes
+            .unbound
+            .iter()
+            .any(|seat| self.pods.get(seat).is_some_and(|pod| pod.facts.scheduled))
+        {
+            return None;
+        }
+        // Only three members can spare a copy, and not while one of them is down.
+        if !changes.unfit.is_empty() && change.replicas < 3 {
+            return changes.unbound.is_empty().then_some(Cure::ScaleFirst(3));
+        }
+        let will_serve = |seat: u32| self.serves(seat) || changes.unbound.contains(&seat);
+        let can_replace = changes.unfit.is_empty() || (0..self.replicas()).all(will_serve);
         // The next check must pass, or the cluster would be left without a StatefulSet.
-        let can_follow = self.is_new() || !change.ephemeral && Votes::of(self).down == 0;
-        let is_curable = can_follow && !unbound.is_empty() && unbound.iter().all(is_idle);
-        let cause = "persistence cannot change, because a StatefulSet's PVC template is immutable: revert it, or see \
-                     \"Grow the volumes\" in docs/guides/etcd-chart.md";
-        Err(Impossible
-            .because(cause)
-            .with(is_curable.then_some(Cure::RecreatePvcs(unbound))))
+        let mut next = Self {
+            set: None,
+            ..self.clone()
+        };
+        next.pods.retain(|seat, _| !changes.unbound.contains(seat));
+        next.pvcs.retain(|seat, _| !changes.unbound.contains(seat));
+        if can_replace && decide(names, &next, change).is_ok() {
+            Some(Cure::ChangeVolumes(changes))
+        } else {
+            Some(Cure::VolumesLater)
+        }
+    }
+
+    /// Checks that a new pod template reaches a pod, unless the rollout is paused for a repair or for a scale-down.
+    fn check_partition(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
+        let partition = self.partition();
+        let kept = self.replicas().min(change.replicas);
+        let is_repair = !(0..kept).all(|seat| self.serves(seat));
+        let is_scale_down = change.replicas < self.replicas() && partition == change.replicas;
+        if partition < kept || !self.rolls(change) || is_repair || is_scale_down {
+            return Ok(());
+        }
+        // No check runs when the rollout resumes.
+        let may_end = |seat: u32| self.check_gate(names, change, Act::EndPod(seat), 0..0).is_ok();
+        let is_safe = Votes::of(self).down == 0 && (0..self.replicas()).all(may_end);
+        let cause = format!(
+            "the change would reach no running pod, because the StatefulSet's rollout is paused by partition {partition}"
+        );
+        Err(Risky.because(cause).with(is_safe.then_some(Cure::ResumeRollout)))
     }
 
     /// Checks that the change can reach the pods of a cluster that is stuck.
-    fn can_restart(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
+    fn check_restart(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
         // A new StatefulSet does not adopt a terminating pod, and creates no later one while that has its name.
         if let Some((seat, _)) = self.pods.iter().find(|(_, pod)| pod.facts.terminating) {
             let problem = self.problem(names, *seat);
@@ -243,7 +250,7 @@ impl Found {
     }
 
     /// Checks that no earlier change is about to take away a vote that counts now.
-    fn is_settled(&self, names: &Names) -> Result<(), Refusal> {
+    fn check_settled(&self, names: &Names) -> Result<(), Refusal> {
         let replicas = self.replicas();
         if let Some((seat, _)) = self.pods.range(replicas..).next() {
             return Err(Unhealthy.because(format!("{} is still leaving", names.pod(*seat))));
@@ -256,7 +263,7 @@ impl Found {
     }
 
     /// Checks that no new minor version arrives while a member is down, and so does not report which versions can read its data.
-    fn keeps_minor_version(&self, change: &Change) -> Result<(), Refusal> {
+    fn check_minor_version(&self, change: &Change) -> Result<(), Refusal> {
         let wanted = change.etcd_version.minor_version();
         let mut versions = self
             .pods
@@ -272,7 +279,7 @@ impl Found {
     }
 
     /// Checks the new replicas. More of them cost nothing, because a seat votes only once it has caught up.
-    fn takes_size(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
+    fn check_size(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
         let (replicas, wanted) = (change.replicas, change.replicas);
         let votes = Votes::of(self);
         let verdict = if replicas < self.replicas() && !votes.survive_scale_down(replicas) {
@@ -281,14 +288,14 @@ impl Found {
                 "{problem}, so a scale-down could cost the quorum. Repair that first"
             )))
         } else {
-            self.permits(names, change, Act::Resize { replicas, wanted }, 0..0)
+            self.check_gate(names, change, Act::Resize { replicas, wanted }, 0..0)
         };
         let may_repair = votes.down > 0 && self.replaces_pods(change);
         verdict.map_err(|refusal| refusal.with(may_repair.then(|| Cure::ScaleLater(votes.replicas()))))
     }
 
     /// Checks each step of the rollout that the change starts, or lets continue.
-    fn takes_rollout(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
+    fn check_rollout(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
         let (replicas, votes) = (self.replicas(), Votes::of(self));
         let kept = replicas.min(change.replicas);
         let is_replaced = |seat: &u32| self.replaces_pods(change) || self.is_outdated(*seat);
@@ -305,7 +312,7 @@ impl Found {
                      replicaCount in an upgrade of its own"
                 )))
             } else {
-                self.permits(names, change, Act::EndPod(seat), seat + 1..kept)
+                self.check_gate(names, change, Act::EndPod(seat), seat + 1..kept)
             };
             verdict.map_err(|refusal| refusal.with(self.paused_rollout(names, change)))?;
         }
@@ -314,14 +321,20 @@ impl Found {
 
     /// The cure that puts off the rollout until all members serve. `None` if it would not help, or could cost data.
     fn paused_rollout(&self, names: &Names, change: &Change) -> Option<Cure> {
-        let replicas = change.replicas;
+        let votes = Votes::of(self);
+        if votes.down == 0 && change.replicas > self.replicas().max(2) {
+            return Some(Cure::ScaleFirst(change.replicas));
+        }
+        let replicas = self.replicas().min(change.replicas);
         let is_down = |seat: &u32| self.pods.get(seat).is_none_or(|pod| !pod.facts.ready);
-        let first: Vec<_> = (0..replicas).filter(is_down).collect();
+        // A seat above the voters may have joined by the time that the commands run. The rollout begins there anyway.
+        let first: Vec<_> = (0..replicas.min(votes.replicas())).filter(is_down).collect();
         let leaving: Vec<_> = (replicas..self.replicas()).collect();
-        let may_end = |seat: &u32| self.permits(names, change, Act::EndPod(*seat), 0..0).is_ok();
+        let may_end = |seat: &u32| self.check_gate(names, change, Act::EndPod(*seat), 0..0).is_ok();
         // No check runs when the rollout resumes, and only three members can spare a copy.
         let lasts = |seat| !change.ephemeral && self.pvcs.get(&seat).is_some_and(|pvc| !pvc.terminating);
-        let is_safe = first.iter().all(may_end) && (replicas >= 3 || (0..replicas).all(lasts));
+        let can_spare_copies = replicas >= 3 && 2 * first.len() < replicas.min(votes.replicas()) as usize;
+        let is_safe = first.iter().all(may_end) && (can_spare_copies || (0..replicas).all(lasts));
         let helps = self.set.is_some() && !(first.is_empty() && leaving.is_empty());
         (helps && is_safe).then_some(Cure::PauseRollout {
             replicas,
@@ -362,7 +375,7 @@ impl Found {
     }
 
     /// Checks that the gate permits an action.
-    fn permits(&self, names: &Names, change: &Change, act: Act, awaited: Range<u32>) -> Result<(), Refusal> {
+    fn check_gate(&self, names: &Names, change: &Change, act: Act, awaited: Range<u32>) -> Result<(), Refusal> {
         let copies = self.copies(names, change.ephemeral, awaited);
         let Err(hold) = copies.permit(act) else {
             return Ok(());

@@ -10,6 +10,7 @@ use muster_api::protocol::birth::{BirthRecord, Founding};
 use muster_api::protocol::status_report::{Quorum, SeatPhase, StatusReport};
 use muster_api::values::version::Version;
 
+use super::volumes::PvcSpec;
 use crate::pod::root_password::REJECTED;
 
 /// The release that Helm is about to apply.
@@ -24,6 +25,9 @@ pub(super) struct Change {
     /// Digest of the new PVC template.
     #[arg(long)]
     pub(super) storage: String,
+    /// The spec of the new PVC template, as JSON.
+    #[arg(long, env = "MUSTER_PVC_SPEC")]
+    pub(super) pvc_spec: Option<PvcSpec>,
     /// The data is in the pods.
     #[arg(long)]
     pub(super) ephemeral: bool,
@@ -53,6 +57,8 @@ pub(super) struct Found {
     pub(super) record: Option<BirthRecord>,
     pub(super) pods: BTreeMap<u32, FoundPod>,
     pub(super) pvcs: BTreeMap<u32, PvcFacts>,
+    /// The specs of the PVCs that have a volume.
+    pub(super) bound_pvcs: BTreeMap<u32, PvcSpec>,
     pub(super) lockout: Option<Lockout>,
 }
 
@@ -80,6 +86,8 @@ pub(super) struct FoundSet {
     /// The digests that the last release wrote.
     pub(super) template: Option<String>,
     pub(super) storage: Option<String>,
+    /// `None` without persistence.
+    pub(super) pvc_spec: Option<PvcSpec>,
     /// The revision that all pods last had, and the one that Kubernetes rolls out, if it does.
     pub(super) current_revision: Option<String>,
     pub(super) update_revision: Option<String>,
@@ -100,6 +108,8 @@ pub(super) struct FoundPod {
     /// The etcd version in its image's tag.
     pub(super) version: Option<Version>,
     pub(super) has_password: bool,
+    /// Whether its data is in an emptyDir.
+    pub(super) is_ephemeral: bool,
     pub(super) address: Option<IpAddr>,
     /// `None` if its agent does not respond.
     pub(super) report: Option<StatusReport>,
@@ -133,10 +143,11 @@ impl Found {
         self.set.as_ref().and_then(|set| set.template.as_ref()) != Some(&change.template)
     }
 
-    /// The current replicas. Pods can outlive their StatefulSet.
+    /// The current replicas. Pods can outlive their StatefulSet, and voters their pods.
     pub(super) fn replicas(&self) -> u32 {
         let staying = self.pods.iter().filter(|(_, pod)| !pod.facts.terminating);
-        let of_pods = || staying.map(|(seat, _)| seat + 1).max().unwrap_or(0);
+        let voters = self.serving().filter_map(|pod| Some(pod.report.as_ref()?.voters));
+        let of_pods = || staying.map(|(seat, _)| seat + 1).chain(voters).max().unwrap_or(0);
         self.set.as_ref().map_or_else(of_pods, |set| set.replicas)
     }
 
@@ -181,8 +192,16 @@ impl Found {
 
     /// Whether the release replaces agents that can log in. They keep etcd's present password only in memory.
     pub(super) fn risks_login(&self, change: &Change) -> bool {
-        let is_locked_out = |pod: &FoundPod| pod.report.as_ref().is_some_and(|it| it.why.starts_with(REJECTED));
-        self.replaces_pods(change) && self.serving().any(|pod| pod.has_password && !is_locked_out(pod))
+        let is_locked_out =
+            |report: &StatusReport| report.locked_out.unwrap_or_else(|| report.why.starts_with(REJECTED));
+        let can_log_in = |pod: &FoundPod| pod.has_password && !pod.report.as_ref().is_some_and(is_locked_out);
+        self.replaces_pods(change) && self.serving().any(can_log_in)
+    }
+
+    /// Whether the agents give root the new pods' password before they terminate, as those of release 0.5.0 and later do.
+    pub(super) fn agents_read_secret(&self) -> bool {
+        self.serving()
+            .all(|pod| pod.report.as_ref().is_some_and(|report| report.locked_out.is_some()))
     }
 
     /// Whether the PVCs are those of another chart, whose StatefulSet may be deleted already.

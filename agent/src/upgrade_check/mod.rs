@@ -12,9 +12,10 @@ use kube::Client;
 use muster_api::Names;
 use muster_api::reasons::cure::{Installer, Site, Step};
 
-use self::decide::{Kind, decide, pods_to_restart};
+use self::decide::{decide, pods_to_restart};
 use self::facts::{Change, Found};
 use self::password::Credentials;
+use self::refusal::Kind;
 use crate::kubernetes::{ApiClock, connect};
 use crate::net::request_counts::RequestCounts;
 
@@ -22,9 +23,11 @@ mod decide;
 mod facts;
 mod password;
 mod read;
+mod refusal;
 mod restart;
 #[cfg(test)]
 mod tests;
+mod volumes;
 mod votes;
 
 /// The interval between two checks of an unhealthy cluster.
@@ -97,6 +100,7 @@ impl UpgradeCheck {
                         let resume = Step::Partition(0).command(site).unwrap_or_default();
                         tracing::warn!("The rollout is paused. Once all pods are ready, resume it with `{resume}`.");
                     }
+                    self.credentials.keep_own_secret(&client, &names).await?;
                     tracing::info!("etcd cluster {names} can take the change.");
                     return Ok(ExitCode::SUCCESS);
                 }

@@ -9,11 +9,12 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use clap::Args;
 use k8s_openapi::api::core::v1::Secret;
-use kube::api::DynamicObject;
+use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use muster_api::Names;
 use muster_api::protocol::names::CLIENT_PORT;
 use muster_api::values::password::password_in;
+use serde_json::json;
 
 use super::facts::{Change, Found, Lockout};
 use super::read::api;
@@ -24,6 +25,7 @@ use crate::pod::root_password::{PREVIOUS, VARIABLE, read_password};
 
 /// The key in the Secret of Bitnami's chart, which has the StatefulSet's name.
 const BITNAMI_KEY: &str = "etcd-root-password";
+const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
 
 /// The credentials of the new pods.
 #[derive(Debug, Default, Args)]
@@ -34,6 +36,9 @@ pub(super) struct Credentials {
     /// The Secret with that password, unless the chart writes it.
     #[arg(long, env = "MUSTER_EXISTING_SECRET")]
     pub(super) existing_secret: Option<String>,
+    /// That Secret has the name of the one that the chart would write.
+    #[arg(long, env = "MUSTER_KEEP_SECRET")]
+    pub(super) keep_secret: bool,
     #[command(flatten)]
     pub(super) certificates: Certificates,
 }
@@ -63,6 +68,30 @@ impl Credentials {
         }
     }
 
+    /// Keeps Helm from deleting the Secret that the chart has written, once the values name it as an existing one. Charts before
+    /// 0.5.0 did not mark it. If the Secret is a parent chart's, an uninstall still deletes it.
+    ///
+    /// # Errors
+    /// A request to the API server failed.
+    pub(super) async fn keep_own_secret(&self, client: &Client, names: &Names) -> kube::Result<()> {
+        let name = names.stateful_set();
+        if !self.keep_secret {
+            return Ok(());
+        }
+        let secrets = api::<Secret>(client);
+        if secrets
+            .get_opt(name)
+            .await?
+            .is_some_and(|secret| helm_may_delete(&secret))
+        {
+            let mark = json!({ "metadata": { "annotations": { RESOURCE_POLICY: "keep" } } });
+            secrets
+                .patch(name, &PatchParams::default(), &Patch::Merge(mark))
+                .await?;
+        }
+        Ok(())
+    }
+
     /// The password, and the previous one if there is any.
     fn passwords(&self) -> Vec<String> {
         let files = self
@@ -80,15 +109,7 @@ impl Credentials {
         let encoded = secret.data["data"][BITNAMI_KEY].as_str().unwrap_or_default();
         let text = String::from_utf8(BASE64_STANDARD.decode(encoded).unwrap_or_default()).unwrap_or_default();
         let old = password_in(&text);
-        let is_of_helm = secret
-            .labels()
-            .get("app.kubernetes.io/managed-by")
-            .is_some_and(|it| it == "Helm");
-        let is_kept = secret
-            .annotations()
-            .get("helm.sh/resource-policy")
-            .is_some_and(|it| it == "keep");
-        let loses_source = self.existing_secret == secret.metadata.name && is_of_helm && !is_kept;
+        let loses_source = self.existing_secret == secret.metadata.name && helm_may_delete(secret);
         !old.is_empty() && (loses_source || !self.passwords().iter().any(|it| it == old))
     }
 
@@ -96,7 +117,8 @@ impl Credentials {
     async fn log_in(&self, found: &Found) -> Option<Lockout> {
         let (etcd, passwords) = (Etcd::new(self.certificates.clone()), self.passwords());
         if passwords.is_empty() {
-            return Some(Lockout::NoPassword);
+            // The release may be about to create the Secret.
+            return (!found.agents_read_secret()).then_some(Lockout::NoPassword);
         }
         'members: for address in found.serving().filter_map(|pod| pod.address) {
             let url = format!(
@@ -118,4 +140,17 @@ impl Credentials {
         }
         None
     }
+}
+
+/// Whether Helm deletes the Secret once a release no longer has it.
+fn helm_may_delete(secret: &DynamicObject) -> bool {
+    let is_of_helm = secret
+        .labels()
+        .get("app.kubernetes.io/managed-by")
+        .is_some_and(|manager| manager == "Helm");
+    is_of_helm
+        && secret
+            .annotations()
+            .get(RESOURCE_POLICY)
+            .is_none_or(|policy| policy != "keep")
 }

@@ -16,13 +16,14 @@ use muster_api::crd::cluster::is_etcd_cluster;
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::gate::{PodFacts, PvcFacts};
 use muster_api::protocol::birth::BirthRecord;
-use muster_api::protocol::names::{AGENT_PORT, CLUSTER_LABEL, PASSWORD_VOLUME};
+use muster_api::protocol::names::{AGENT_PORT, CLAIM_TEMPLATE, CLUSTER_LABEL, PASSWORD_VOLUME};
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::protocol::workload::{CHART_STORAGE, CHART_TEMPLATE};
 use muster_api::values::version::Version;
 use serde_json::Value;
 
 use super::facts::{Found, FoundPod, FoundSet};
+use super::volumes::PvcSpec;
 use crate::net::http_get::http_get;
 
 /// The time after which the kubelet, too, considers a crash loop over.
@@ -54,7 +55,13 @@ pub(super) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Fo
     for (seat, pod, pvc) in try_join_all(seats).await? {
         found.is_foreign |= pod.as_ref().is_some_and(|(is_foreign, _)| *is_foreign);
         found.pods.extend(pod.map(|(_, pod)| (seat, pod)));
-        found.pvcs.extend(pvc.map(|pvc| (seat, of_pvc(&pvc))));
+        if let Some(pvc) = pvc {
+            let facts = of_pvc(&pvc);
+            if facts.bound {
+                found.bound_pvcs.insert(seat, PvcSpec(pvc.data["spec"].clone()));
+            }
+            found.pvcs.insert(seat, facts);
+        }
     }
     Ok(found)
 }
@@ -81,6 +88,10 @@ fn of_set(set: &DynamicObject) -> FoundSet {
         uid: set.uid().unwrap_or_default(),
         template: set.annotations().get(CHART_TEMPLATE).cloned(),
         storage: set.annotations().get(CHART_STORAGE).cloned(),
+        pvc_spec: set.data["spec"]["volumeClaimTemplates"][0]
+            .get("spec")
+            .cloned()
+            .map(PvcSpec),
         current_revision: revision("currentRevision"),
         update_revision: revision("updateRevision").filter(|_| !is_on_delete),
     }
@@ -121,6 +132,7 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
             .as_str()
             .and_then(Version::of_image),
         has_password: !named(&spec["volumes"], PASSWORD_VOLUME).is_null(),
+        is_ephemeral: named(&spec["volumes"], CLAIM_TEMPLATE)["emptyDir"].is_object(),
         address: address(pod),
         facts: PodFacts {
             uid: pod.uid().unwrap_or_default(),

@@ -27,8 +27,8 @@ pub enum VolumeError {
     },
     /// The device or its mount has failed. A container restart keeps the mount.
     #[error(
-        "cannot {what} {path}: {source}. The disk or its mount has failed: delete the pod, so that the volume is mounted \
-         again. If the error remains, replace the member with kubectl muster replace",
+        "cannot {what} {path}: {source}. The disk or its mount has failed. If the data is on a PVC that stays, delete the pod, so \
+         that the volume is mounted again. Otherwise, or if the error remains, replace the member with kubectl muster replace",
         path = path.display()
     )]
     Broken {

@@ -1,4 +1,4 @@
-//! Writes root's password into a snapshot, so that a restored etcd demands it from its first request.
+//! Writes root's password into a snapshot, so that a new or restored etcd demands it from its first request.
 //!
 //! The old password may have been lost with the old cluster, and whoever has the snapshot can read its data anyway. The
 //! buckets are those of etcd's `server/storage/schema/auth.go`.
@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io;
 use std::path::Path;
 
-use muster_bolt::{BoltError, Database};
+use muster_bolt::{BoltError, Bucket, Buckets, Database};
 use prost::Message;
 
 /// The name of the user and of its role.
@@ -15,6 +15,9 @@ const ROOT: &[u8] = b"root";
 const SETTINGS: &[u8] = b"auth";
 const USERS: &[u8] = b"authUsers";
 const ROLES: &[u8] = b"authRoles";
+/// The other buckets that `etcdutl` expects in a snapshot.
+const REQUIRED: [&[u8]; 5] = [b"key", b"meta", b"cluster", b"members", b"members_removed"];
+const PAGE_SIZE: u32 = 4096;
 /// etcd's default for `--bcrypt-cost`, which also replaces an invalid one.
 const DEFAULT_COST: u32 = 10;
 
@@ -27,6 +30,14 @@ struct User {
     hash: Vec<u8>,
     #[prost(bytes = "vec", repeated, tag = "3")]
     roles: Vec<Vec<u8>>,
+    #[prost(message, optional, tag = "4")]
+    options: Option<UserOptions>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct UserOptions {
+    #[prost(bool, tag = "1")]
+    no_password: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -41,6 +52,34 @@ struct Role {
 /// # Errors
 /// The file is not a database, or cannot be written.
 pub(crate) fn set_password(snapshot: &Path, password: &str, options: &[String]) -> Result<(), BoltError> {
+    let is_changed = |name: &[u8]| [SETTINGS, USERS, ROLES].contains(&name);
+    let mut buckets = Database::open(snapshot)?.buckets(is_changed)?;
+    buckets.retain(|name, _| is_changed(name));
+    add_root(&mut buckets, password, options)?;
+    muster_bolt::amend(&File::options().read(true).write(true).open(snapshot)?, &buckets)
+}
+
+/// A database without keys, in which authentication is enabled. Besides root, it has the user of the `agents`' certificate.
+///
+/// # Errors
+/// The password cannot be hashed.
+pub(crate) fn empty_database(password: &str, agents: &str, options: &[String]) -> Result<Vec<u8>, BoltError> {
+    let mut buckets = Buckets::from(REQUIRED.map(|name| (name.into(), Bucket::default())));
+    add_root(&mut buckets, password, options)?;
+    let user = User {
+        name: agents.into(),
+        hash: Vec::new(),
+        roles: vec![ROOT.into()],
+        options: Some(UserOptions { no_password: true }),
+    };
+    buckets
+        .entry(USERS.into())
+        .or_default()
+        .put(agents.as_bytes(), user.encode_to_vec());
+    muster_bolt::to_bytes(&buckets, PAGE_SIZE)
+}
+
+fn add_root(buckets: &mut Buckets, password: &str, options: &[String]) -> Result<(), BoltError> {
     let cost = options
         .iter()
         .rev()
@@ -52,10 +91,8 @@ pub(crate) fn set_password(snapshot: &Path, password: &str, options: &[String]) 
         name: ROOT.into(),
         hash: hash.format_for_version(bcrypt::Version::TwoA).into(),
         roles: vec![ROOT.into()],
+        options: None,
     };
-    let is_changed = |name: &[u8]| [SETTINGS, USERS, ROLES].contains(&name);
-    let mut buckets = Database::open(snapshot)?.buckets(is_changed)?;
-    buckets.retain(|name, _| is_changed(name));
     buckets.entry(USERS.into()).or_default().put(ROOT, root.encode_to_vec());
     let role = Role { name: ROOT.into() };
     buckets.entry(ROLES.into()).or_default().put(ROOT, role.encode_to_vec());
@@ -65,5 +102,5 @@ pub(crate) fn set_password(snapshot: &Path, password: &str, options: &[String]) 
     let revision = revision.map_or(0, u64::from_be_bytes).saturating_add(1);
     settings.put(b"authRevision", revision.to_be_bytes().into());
     settings.put(b"authEnabled", vec![1]);
-    muster_bolt::amend(&File::options().read(true).write(true).open(snapshot)?, &buckets)
+    Ok(())
 }

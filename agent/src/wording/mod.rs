@@ -29,6 +29,7 @@ pub(crate) fn name_of(setting: Setting) -> &'static str {
 /// The cure for a wait of the core that only the installer can end.
 pub(crate) fn cure_for(reason: Reason) -> Option<Cure> {
     match reason {
+        Reason::AuthenticationUnsettled => Some(Cure::CorrectPassword),
         Reason::BirthRecordMissing => Some(Cure::WriteBirthRecord),
         Reason::WaitingForSnapshot => Some(Cure::SendSnapshot),
         _ => None,

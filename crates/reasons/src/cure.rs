@@ -67,7 +67,7 @@ impl Setting {
             ),
             Self::VolumeSize => installer.choose(
                 "spec.storage.size",
-                "the size of the PVCs (docs/guides/etcd-chart.md#grow-the-volumes)",
+                "the size of the PVCs (docs/guides/etcd-chart.md#change-the-volumes)",
                 "the size of the PVCs",
             ),
             Self::SizeLimit => installer.choose("spec.storage.ephemeral.sizeLimit", limit, limit),
@@ -110,13 +110,15 @@ pub enum Cure {
     WriteBirthRecord,
     /// Find out why the snapshot of a restore does not arrive.
     SendSnapshot,
+    /// Give root a password that etcd can hash.
+    CorrectPassword,
     /// Start a new cluster from copied volumes.
     AdoptCopy,
     /// Go on using the Secret with this name, in which another chart has put root's password.
     KeepPassword(String),
     /// Apply a pod template while Kubernetes' own rollout is paused, and resume that once it is safe.
     PauseRollout {
-        /// The replicas after the change.
+        /// The number of pods that the change keeps.
         replicas: u32,
         /// The pods that are down, and get the template first.
         first: Vec<u32>,
@@ -125,8 +127,14 @@ pub enum Cure {
     },
     /// Make the other changes with this many replicas, and scale down afterwards.
     ScaleLater(u32),
-    /// Replace the PVC template, and these PVCs, which have no volumes.
-    RecreatePvcs(Vec<u32>),
+    /// Scale up to this many replicas, and make the other changes afterwards.
+    ScaleFirst(u32),
+    /// Remove a partition that is left over.
+    ResumeRollout,
+    /// Make the other changes with the present PVC template, and change that afterwards.
+    VolumesLater,
+    /// Replace the PVC template, and make the PVCs match it.
+    ChangeVolumes(VolumeChanges),
     /// Create an ephemeral cluster again that has never started.
     StartAgain,
     /// Replace this seat's PVC, which has no volume.
@@ -135,6 +143,53 @@ pub enum Cure {
     RenewTokens,
     /// Scale down to this size, so that a rollout no longer waits for pods that have no room.
     MakeRoom(u32),
+}
+
+/// What the seats' PVCs need in order to match a new template.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct VolumeChanges {
+    /// These have no volume, and are deleted.
+    pub unbound: Vec<u32>,
+    /// These are expanded to `size`.
+    pub too_small: Vec<u32>,
+    /// The template's size, as a quantity.
+    pub size: String,
+    /// These differ in an immutable field, so their members are replaced, in this order.
+    pub unfit: Vec<u32>,
+}
+
+impl VolumeChanges {
+    fn words(&self) -> &'static str {
+        if !self.unbound.is_empty() {
+            "replace the StatefulSet and the PVCs that have no volume, if those are still Pending"
+        } else if !self.unfit.is_empty() {
+            "replace the StatefulSet, and then move each member to a new PVC, which Helm does not do"
+        } else if !self.too_small.is_empty() {
+            "expand the PVCs if their StorageClass allows it, and replace the StatefulSet"
+        } else {
+            "replace the StatefulSet, which leaves the existing PVCs as they are"
+        }
+    }
+
+    fn steps(&self) -> Vec<Step> {
+        let mut steps = Vec::new();
+        if !self.too_small.is_empty() {
+            steps.push(Step::ExpandPvcs(self.too_small.clone(), self.size.clone()));
+        }
+        steps.push(Step::OrphanPods);
+        if !self.unbound.is_empty() {
+            steps.extend([
+                Step::DeletePods(self.unbound.clone()),
+                Step::DeletePvcs(self.unbound.clone()),
+            ]);
+        }
+        steps.push(Step::Apply);
+        if !self.unfit.is_empty() {
+            steps.push(Step::AwaitRollout);
+        }
+        steps.extend(self.unfit.iter().copied().map(Step::Replace));
+        steps
+    }
 }
 
 /// One step of a cure.
@@ -158,6 +213,10 @@ pub enum Step {
     DeletePods(Vec<u32>),
     /// Delete these PVCs.
     DeletePvcs(Vec<u32>),
+    /// Request this size for these PVCs.
+    ExpandPvcs(Vec<u32>, String),
+    /// Wait until all pods are ready and up to date.
+    AwaitRollout,
     /// Wait until these pods are ready.
     AwaitReady(Vec<u32>),
     /// Wait until these pods are gone.
@@ -194,6 +253,10 @@ impl Cure {
                 "the log of the release's restore Job has the cause. If that Job has finished, delete it and run helm upgrade",
                 "send it with muster-backup (docs/reference/muster-backup.md)",
             ).into(),
+            Self::CorrectPassword => format!(
+                "put 1 to 72 bytes of text into {}, which reaches the pods within 2 min",
+                installer.choose("the Secret in spec.auth.rootPasswordFrom", "the Secret in auth.rbac.existingSecret", "its Secret")
+            ),
             Self::AdoptCopy => {
                 let copied = ". If the whole namespace is a copy, its birth record must go first";
                 let (setting, also) = (Setting::Adoption.name(installer), installer.choose("", copied, copied));
@@ -206,7 +269,13 @@ impl Cure {
                 let size = installer.choose("spec.size", "replicaCount", "replicas");
                 format!("if this change is the repair, make it with {size}={replicas}, and scale down afterwards")
             }
-            Self::RecreatePvcs(_) => "replace the StatefulSet and the PVCs that have no volume, if those are still Pending".into(),
+            Self::ScaleFirst(replicas) => {
+                let size = installer.choose("spec.size", "replicaCount", "replicas");
+                format!("first change nothing but {size}={replicas}, and make this change once all members are ready")
+            }
+            Self::ResumeRollout => "resume the rollout first".into(),
+            Self::VolumesLater => "keep persistence for now, and change it in an upgrade of its own once all members are ready".into(),
+            Self::ChangeVolumes(changes) => changes.words().into(),
             Self::StartAgain => "create the cluster again, if it still has not started".into(),
             Self::NewPvc(_) => "a corrected class or size applies only to a new PVC".into(),
             Self::RenewTokens => "new pods get valid tokens at once".into(),
@@ -239,16 +308,16 @@ impl Cure {
                 steps.push(Step::Partition(0));
                 steps
             }
-            Self::RecreatePvcs(seats) => vec![
-                Step::OrphanPods,
-                Step::DeletePods(seats.clone()),
-                Step::DeletePvcs(seats.clone()),
-                Step::Apply,
-            ],
+            Self::ResumeRollout => vec![Step::Partition(0), Step::AwaitRollout, Step::Apply],
+            Self::ChangeVolumes(changes) => changes.steps(),
             Self::KeepPassword(_) => vec![Step::KeepSecret, Step::Apply],
             Self::StartAgain => vec![Step::DeleteStatefulSet, Step::DeleteBirthRecord, Step::Apply],
             Self::NewPvc(seat) if installer == Installer::Operator => vec![Step::Replace(*seat)],
-            Self::NewPvc(seat) => Self::RecreatePvcs(vec![*seat]).steps(installer),
+            Self::NewPvc(seat) => VolumeChanges {
+                unbound: vec![*seat],
+                ..VolumeChanges::default()
+            }
+            .steps(),
             Self::RenewTokens => vec![Step::Restart],
             Self::MakeRoom(size) => vec![installer.choose(Step::Scale(*size), Step::Apply, Step::Apply)],
             _ => Vec::new(),
@@ -309,6 +378,14 @@ impl Step {
             ),
             Self::DeletePods(seats) => format!("delete pod {} --ignore-not-found", list("", seats)),
             Self::DeletePvcs(seats) => format!("delete pvc {}", list("data-", seats)),
+            Self::ExpandPvcs(seats, size) => {
+                let requests = format!(r#"{{"requests":{{"storage":"{size}"}}}}"#);
+                format!(
+                    r#"patch pvc {} -p '{{"spec":{{"resources":{requests}}}}}'"#,
+                    list("data-", seats)
+                )
+            }
+            Self::AwaitRollout => format!("rollout status statefulset {name} --timeout=30m"),
             Self::AwaitReady(seats) => {
                 // kubectl wait fails for a pod that is about to be recreated.
                 let pods = format!("pod {} -n {namespace}", list("", seats));

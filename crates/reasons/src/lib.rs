@@ -72,7 +72,7 @@ reasons! {
     ArchiverStarting: Condition, "The archiver's pod is starting and has not caught up with the cluster yet.";
     Archiving: Condition OperatorEvent, "The archiver is writing the cluster's changes to the store.";
     AsExpected: Condition, "There is no problem to report.";
-    AuthenticationUnsettled: Condition OperatorEvent, "etcd authentication is not in the requested state and needs manual intervention.";
+    AuthenticationUnsettled: Seat AgentEvent Condition OperatorEvent, "etcd authentication is not in the requested state and needs manual intervention.";
     AwaitingMembers: Seat, "The agent is waiting for other members to join or leave on their own.";
     AwaitingNewVolume: Seat, "The seat does not join while an order to replace its member and PVC stands.";
     AwaitingTurn: Seat, "The seat is waiting for a seat with a higher ordinal to leave first.";
@@ -86,7 +86,7 @@ reasons! {
     BackupUnreadable: Backup, "The backup cannot be decrypted or decompressed, or does not match its metadata.";
     BirthRecordDamaged: Seat Condition OperatorEvent, "The birth record contains a value that cannot be parsed.";
     BirthRecordMissing: Seat Condition OperatorEvent, "The birth record is missing.";
-    BirthRecordRestored: AgentEvent, "The birth record was missing, and an agent re-created it.";
+    BirthRecordRestored: AgentEvent, "The birth record was missing or emptied, and an agent wrote it again.";
     CARotated: OperatorEvent, "A CA rotation is complete: only the new CA is trusted.";
     CARotationHeld: Condition OperatorEvent, "A CA rotation is on hold because spec.tls.holdRotation is set.";
     CannotServe: Seat, "etcd is running but completes no linearizable read. The message says whether the other voters serve.";
@@ -105,7 +105,7 @@ reasons! {
     CreateContainerError: Condition OperatorEvent Backup, "A container cannot be created or started.";
     Creating: Condition OperatorEvent, "The StatefulSet is being created, or the cluster has not finished bootstrapping.";
     DataSetAside: AgentEvent, "Data that etcd must not start from again was set aside.";
-    DatabaseFull: Condition OperatorEvent, "The database has reached its space quota, and etcd rejects writes.";
+    DatabaseFull: AgentEvent Condition OperatorEvent, "The database has reached its space quota, and etcd rejects writes.";
     DatabaseNearlyFull: Condition OperatorEvent, "Less than 20% of the database's space quota is left.";
     Defragmenting: Seat Condition, "A member is being defragmented, and serves no clients meanwhile.";
     DiskStalled: Seat, "The disk hangs: a small write to the volume does not complete.";

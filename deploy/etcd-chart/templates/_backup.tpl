@@ -1,6 +1,6 @@
 {{/*
 The template of a pod that runs muster-backup, as YAML. Takes a map with the root context, the command, its further arguments,
-and the store as a url or as a claim with a subPath. A restore adds environment variables, and the cluster's own store if that is another.
+and the store as a url or as a claim with a subPath. A restore adds environment variables, and the cluster's own store if that is on the same PVC.
 */}}
 {{- define "muster-etcd.backupPod" -}}
 {{- $root := .root }}
@@ -11,8 +11,8 @@ and the store as a url or as a claim with a subPath. A restore adds environment 
 {{- $image := dict "registry" $agent.registry "repository" (regexReplaceAll "agent$" $agent.repository "backup") "tag" $agent.tag }}
 {{- $arguments := concat (list .command (print "--store=" (.store.url | default "file:///backups"))) .arguments }}
 {{- $own := .own | default dict }}
-{{- /* A pod that has the same PVC as two volumes does not start. */}}
-{{- $ownVolume := ternary "backups" "own" (eq (tpl ($own.claim | default "") $root) (tpl (.store.claim | default "") $root)) }}
+{{- $meshLabels := include "muster-etcd.meshSettings" (list $root $root.Values.podLabels) | fromJson }}
+{{- $meshAnnotations := include "muster-etcd.meshSettings" (list $root $root.Values.podAnnotations) | fromJson }}
 {{- $secrets := dict }}
 {{- with $values.existingSecret }}
 {{- $_ := set $secrets "store" (tpl . $root) }}
@@ -33,8 +33,8 @@ and the store as a url or as a claim with a subPath. A restore adds environment 
 {{- /* A restore is retried in its pod, so that its log stays in one place. */}}
 {{- if eq .command "restore" }}{{ $_ := set $pod "restartPolicy" "OnFailure" }}{{ end -}}
 metadata:
-  labels: {{ include "muster-etcd.entries" (list $root $root.Values.commonLabels $job.podLabels (dict "app.kubernetes.io/name" "muster-backup" "etcd.etcd.io/backup-of" $name)) }}
-  annotations: {{ include "muster-etcd.entries" (list $root $root.Values.commonAnnotations $job.podAnnotations) }}
+  labels: {{ include "muster-etcd.entries" (list $root $root.Values.commonLabels $meshLabels $job.podLabels (dict "app.kubernetes.io/name" "muster-backup" "etcd.etcd.io/backup-of" $name)) }}
+  annotations: {{ include "muster-etcd.entries" (list $root $root.Values.commonAnnotations $meshAnnotations $job.podAnnotations) }}
 spec:
   {{- toYaml $pod | nindent 2 }}
   automountServiceAccountToken: false
@@ -56,7 +56,7 @@ spec:
         - {name: backups, mountPath: /backups, subPath: {{ .store.subPath | default "" | quote }}}
         {{- end }}
         {{- if $own.claim }}
-        - {name: {{ $ownVolume }}, mountPath: /own, subPath: {{ $own.subPath | default "" | quote }}}
+        - {name: backups, mountPath: /own, subPath: {{ $own.subPath | default "" | quote }}}
         {{- end }}
         {{- range $folder, $_ := $secrets }}
         - {name: {{ $folder }}, mountPath: /etc/muster/{{ $folder }}, readOnly: true}
@@ -64,9 +64,6 @@ spec:
   volumes:
     {{- with .store.claim }}
     - {name: backups, persistentVolumeClaim: {claimName: {{ tpl . $root | quote }}}}
-    {{- end }}
-    {{- if and $own.claim (eq $ownVolume "own") }}
-    - {name: own, persistentVolumeClaim: {claimName: {{ tpl $own.claim $root | quote }}}}
     {{- end }}
     {{- range $folder, $secret := $secrets }}
     - {name: {{ $folder }}, secret: {secretName: {{ quote $secret }}}}
@@ -86,9 +83,10 @@ restore that it was left in the values.
 */}}
 {{- define "muster-etcd.pin" -}}
 {{- $start := .Values.startFromSnapshot }}
+{{- $cluster := include "muster-etcd.text" $start.latestOf | splitList " instead of " | first }}
 {{- if not $start.enabled }}
 {{- else if $start.snapshotFilename }}{{ include "muster-etcd.text" $start.snapshotFilename | splitList " instead of " | first }}
-{{- else if and $start.latestOf (ne (toString $start.latestOf) (printf "%s/%s" .Release.Namespace (include "muster-etcd.name" .))) }}{{ $start.latestOf }}
+{{- else if and $cluster (ne $cluster (printf "%s/%s" .Release.Namespace (include "muster-etcd.name" .))) }}{{ $cluster }}
 {{- else if $start.existingClaim }}{{ tpl $start.existingClaim . }}
 {{- end }}
 {{- end }}
@@ -109,7 +107,7 @@ The URL of a pod. Takes a list: the root context, the ordinal, and the port.
 {{- $old := print (include "muster-etcd.name" .) "-snapshotter" }}
 {{- if not (or $saving.enabled (and $start.enabled (not $start.existingClaim))) }}
 {{- else if not (or $store.url $store.claim) }}
-REFUSED: VALUES.{{ ternary "disasterRecovery" "startFromSnapshot" $saving.enabled }} needs a store that outlives the release, so this chart creates no PVC. Put a bucket into disasterRecovery.url, or name a PVC{{ if not $saving.enabled }} in startFromSnapshot.existingClaim{{ end }}. It must hold one snapshot more than disasterRecovery.cronjob.snapshotHistoryLimit. To keep that of Bitnami's chart, run `kubectl --namespace {{ .Release.Namespace }} annotate pvc {{ $old }} helm.sh/resource-policy=keep`, and set VALUES.disasterRecovery.pvc.existingClaim={{ $old }}
+REFUSED: VALUES.{{ ternary "disasterRecovery" "startFromSnapshot" $saving.enabled }} needs a store that outlives the release, so this chart creates no PVC. Put a bucket into disasterRecovery.url, or name a PVC{{ if not $saving.enabled }} in startFromSnapshot.existingClaim{{ end }}. It must hold one snapshot more than disasterRecovery.cronjob.snapshotHistoryLimit, and at least three. To keep that of Bitnami's chart, run `kubectl --namespace {{ .Release.Namespace }} annotate pvc {{ $old }} helm.sh/resource-policy=keep`, and set VALUES.disasterRecovery.pvc.existingClaim={{ $old }}
 {{- else if and $store.url $store.claim }}
 REFUSED: VALUES.disasterRecovery has both a url and a PVC. To use the bucket, set VALUES.disasterRecovery.pvc.existingClaim=null
 {{- else if and $store.url (not (regexMatch "^(s3|gs|az)://[^/]" (toString $store.url))) }}
@@ -144,8 +142,8 @@ REFUSED: VALUES.disasterRecovery.cronjob.snapshotHistoryLimit must be 1 or more.
 {{- if .Values.adoptVolumes }}
 REFUSED: VALUES.adoptVolumes and startFromSnapshot name different data. To keep that of the PVCs, set VALUES.startFromSnapshot.enabled=false
 {{- end }}
-{{- if and $start.latestOf (or $start.snapshotFilename (not (regexMatch "^[^/]+/[^/]+$" (toString $start.latestOf)))) }}
-REFUSED: VALUES.startFromSnapshot.latestOf must be NAMESPACE/NAME, and excludes snapshotFilename. Correct that, or set VALUES.startFromSnapshot.latestOf=null
+{{- if and $start.latestOf (or $start.snapshotFilename (not (regexMatch "^[^/ ]+/[^/ ]+( instead of [^ ]+)?$" (toString $start.latestOf)))) }}
+REFUSED: VALUES.startFromSnapshot.latestOf must be NAMESPACE/NAME or "NAMESPACE/NAME instead of any", and excludes snapshotFilename. Correct that, or set VALUES.startFromSnapshot.latestOf=null
 {{- end }}
 {{- end }}
 {{- range list "disasterRecovery" "startFromSnapshot" }}

@@ -163,6 +163,36 @@ The labels of hooks. They lack the cluster's label, by which the Services select
 {{- end }}
 
 {{/*
+Those of the members' labels or annotations that keep a mesh's sidecar out, or make it a native one, as JSON. An ordinary sidecar
+would keep a Job from ending. Takes a list: the root context, and the entries.
+*/}}
+{{- define "muster-etcd.meshSettings" -}}
+{{- $kept := dict }}
+{{- range $key, $value := include "muster-etcd.entries" . | fromJson }}
+{{- $optsOut := and (regexMatch "(?i)inject|dataplane-mode" $key) (has (lower $value) (list "false" "disabled" "none")) }}
+{{- if or $optsOut (regexMatch "(?i)native-?sidecar" $key) }}{{ $_ := set $kept $key $value }}{{ end }}
+{{- end }}
+{{- toJson $kept }}
+{{- end }}
+
+{{/*
+The labels and annotations of a hook's pod, as YAML.
+*/}}
+{{- define "muster-etcd.hookPodMetadata" -}}
+{{- $labels := include "muster-etcd.meshSettings" (list . .Values.podLabels) | fromJson }}
+{{- $annotations := include "muster-etcd.meshSettings" (list . .Values.podAnnotations) | fromJson -}}
+labels: {{ include "muster-etcd.hookLabels" . | fromJson | merge $labels | toJson }}
+annotations: {{ include "muster-etcd.entries" (list . .Values.commonAnnotations $annotations .Values.upgradeCheck.podAnnotations) }}
+{{- end }}
+
+{{/*
+Not empty if this image tag is of a release before 0.5.0.
+*/}}
+{{- define "muster-etcd.isBefore05" -}}
+{{- regexFind "^v?0[.][1-4][.]" (toString .) }}
+{{- end }}
+
+{{/*
 The fields that the pods of hooks share, as YAML.
 */}}
 {{- define "muster-etcd.hookPod" -}}

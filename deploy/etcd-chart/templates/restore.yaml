@@ -3,24 +3,38 @@
 The Job that sends the snapshot to the first member, which the birth record keeps from starting without one. It is no hook, because
 with --wait a hook would run only once the members are ready.
 */}}
+{{- define "muster-etcd.restoreJob" }}
+{{- $status := include "muster-etcd.podURL" (list .root 0 2382) | replace "https:" "http:" }}
+{{- $founder := list (printf "--to=%s/snapshot" (include "muster-etcd.podURL" (list .root 0 2386))) (printf "--unless-voter=%s/status" $status) }}
+{{- $pod := include "muster-etcd.backupPod" (set (set . "command" "restore") "arguments" (concat .arguments $founder)) }}
+{{- /* A Job's template is immutable, so corrected values give another Job. */}}
+{{- $name := printf "%s-%s-%s" (include "muster-etcd.name" .root | trunc 46) .purpose (sha256sum $pod | trunc 8) }}
+{{- $metadata := dict "name" $name "labels" (dict "app.kubernetes.io/name" "muster-backup") }}
+{{- include "muster-etcd.document" (list .root (dict "apiVersion" "batch/v1" "kind" "Job" "metadata" $metadata "spec" (dict "backoffLimit" 10000 "template" (fromYaml $pod)))) }}
+{{- end }}
+
 {{- $start := .Values.startFromSnapshot }}
 {{- if and $start.enabled (int .Values.replicaCount) }}
-{{- $name := include "muster-etcd.name" . }}
-{{- $store := ternary (include "muster-etcd.store" . | fromJson) (dict "claim" $start.existingClaim) (empty $start.existingClaim) }}
-{{- $choice := print "--latest-of=" ($start.latestOf | default (printf "%s/%s" .Release.Namespace $name)) }}
-{{- $file := include "muster-etcd.text" $start.snapshotFilename | splitn " instead of " 2 }}
-{{- if $start.snapshotFilename }}{{ $choice = print "--key=" $file._0 }}{{ end }}
+{{- $ownName := printf "%s/%s" .Release.Namespace (include "muster-etcd.name" .) }}
+{{- $own := include "muster-etcd.store" . | fromJson }}
+{{- $source := include "muster-etcd.text" ($start.snapshotFilename | default $start.latestOf | default $ownName) | splitn " instead of " 2 }}
+{{- $choice := print (ternary "--latest-of=" "--key=" (empty $start.snapshotFilename)) $source._0 }}
+{{- $job := dict "root" . "purpose" "restore" "arguments" (list $choice) "store" (ternary $own (dict "claim" $start.existingClaim) (empty $start.existingClaim)) }}
+
 {{- /* A pinned source is compared with the cluster's own snapshots, which may be in another store. */}}
-{{- $variables := dict }}
-{{- $own := dict }}
 {{- if include "muster-etcd.pin" . }}
-{{- if and $start.existingClaim .Values.disasterRecovery.enabled }}{{ $own = include "muster-etcd.store" . | fromJson }}{{ end }}
-{{- $variables = dict "MUSTER_OWN_NAME" (printf "%s/%s" .Release.Namespace $name) "MUSTER_INSTEAD_OF" $file._1 "MUSTER_OWN_STORE" (and $own ($own.url | default "file:///own")) }}
+{{- $variables := dict "MUSTER_OWN_NAME" $ownName "MUSTER_INSTEAD_OF" $source._1 }}
+{{- $_ := set $job "variables" $variables }}
+{{- if and $start.existingClaim .Values.disasterRecovery.enabled (ne (toString $source._1) "any") }}
+{{- if or $own.url (eq (tpl $own.claim .) (tpl $start.existingClaim .)) }}
+{{- $_ := set $job "own" $own }}
+{{- $_ := set $variables "MUSTER_OWN_STORE" ($own.url | default "file:///own") }}
+{{- else if not (include "muster-etcd.isBefore05" ((.Values.disasterRecovery.image).tag | default .Values.agent.image.tag)) }}
+{{- /* A pod with both PVCs would stay Pending if they are in different zones. */}}
+{{- $_ := set $variables "MUSTER_OWN_LISTED" "true" }}
+{{- include "muster-etcd.restoreJob" (dict "root" . "purpose" "compare" "arguments" (list "--list-only" (print "--latest-of=" $ownName)) "store" $own) }}
 {{- end }}
-{{- $status := include "muster-etcd.podURL" (list . 0 2382) | replace "https:" "http:" }}
-{{- $arguments := list $choice (printf "--to=%s/snapshot" (include "muster-etcd.podURL" (list . 0 2386))) (printf "--unless-voter=%s/status" $status) }}
-{{- $pod := include "muster-etcd.backupPod" (dict "root" . "command" "restore" "arguments" $arguments "store" $store "own" $own "variables" $variables) }}
-{{- /* A Job's template is immutable, so corrected values give another Job. */}}
-{{- $metadata := dict "name" (printf "%s-restore-%s" (trunc 46 $name) (sha256sum $pod | trunc 8)) "labels" (dict "app.kubernetes.io/name" "muster-backup") }}
-{{- include "muster-etcd.document" (list . (dict "apiVersion" "batch/v1" "kind" "Job" "metadata" $metadata "spec" (dict "backoffLimit" 10000 "template" (fromYaml $pod)))) }}
+{{- end }}
+{{- end }}
+{{- include "muster-etcd.restoreJob" $job }}
 {{- end }}

@@ -3,5 +3,7 @@
 {{- if and $rbac.create (not $rbac.existingSecret) }}
 {{- $entry := include "muster-etcd.password" . | fromJson }}
 {{- $data := include "muster-etcd.passwordData" . | fromJson }}
-{{- include "muster-etcd.document" (list . (dict "apiVersion" "v1" "kind" "Secret" "metadata" (dict "name" $entry.name) "type" "Opaque" "data" $data)) }}
+{{- /* The data outlives the release and needs its password. A later release may also name this Secret in existingSecret. */}}
+{{- $metadata := dict "name" $entry.name "annotations" (dict "helm.sh/resource-policy" "keep") }}
+{{- include "muster-etcd.document" (list . (dict "apiVersion" "v1" "kind" "Secret" "metadata" $metadata "type" "Opaque" "data" $data)) }}
 {{- end }}

@@ -8,6 +8,11 @@ The check has its own account, because the release may not have the agents' yet.
 {{- $pod := include "muster-etcd.pod" . }}
 {{- $agent := last (fromJson $pod).spec.initContainers }}
 {{- $credentials := include "muster-etcd.checkCredentials" . | fromJson }}
+{{- $env := $credentials.env }}
+{{- range include "muster-etcd.claims" . | fromJsonArray }}{{ $env = append $env (dict "name" "MUSTER_PVC_SPEC" "value" (toJson .spec)) }}{{ end }}
+{{- $keepsSecret := and .Values.auth.rbac.create (eq (tpl (.Values.auth.rbac.existingSecret | default "") .) $name) }}
+{{- if $keepsSecret }}{{ $env = append $env (dict "name" "MUSTER_KEEP_SECRET" "value" "true") }}{{ end }}
+{{- $metadata := include "muster-etcd.hookPodMetadata" . | fromYaml }}
 {{- /* To end an outage, the check deletes the StatefulSet and its pods. */}}
 {{- define "muster-etcd.checkMetadata" -}}
 name: {{ include "muster-etcd.name" . }}-check
@@ -52,11 +57,11 @@ rules:
     resourceNames: [{{ $name }}-birth]
     verbs: [get]
   {{- /* A move deletes Bitnami's Secret even if adoptVolumes is forgotten. */}}
-  {{- if or .Values.adoptVolumes .Values.bitnamiLabels }}
+  {{- if or .Values.adoptVolumes .Values.bitnamiLabels $keepsSecret }}
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ quote $name }}]
-    verbs: [get]
+    verbs: [get{{ if $keepsSecret }}, patch{{ end }}]
   {{- end }}
   - apiGroups: [""]
     resources: [pods]
@@ -96,9 +101,7 @@ spec:
   activeDeadlineSeconds: {{ add .Values.upgradeCheck.timeoutSeconds 270 }}
   ttlSecondsAfterFinished: 3600
   template:
-    metadata:
-      labels: {{ include "muster-etcd.hookLabels" . }}
-      annotations: {{ include "muster-etcd.entries" (list . .Values.commonAnnotations .Values.upgradeCheck.podAnnotations) }}
+    metadata: {{ toJson $metadata }}
     spec:
       {{- include "muster-etcd.hookPod" . | nindent 6 }}
       serviceAccountName: {{ $name }}-check
@@ -125,7 +128,7 @@ spec:
             {{- range $etcd.options }}
             - {{ printf "--etcd-option=%s" . | quote }}
             {{- end }}
-          env: {{ toJson $credentials.env }}
+          env: {{ toJson $env }}
           volumeMounts: {{ toJson $credentials.volumeMounts }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources: {{ toJson $agent.resources }}

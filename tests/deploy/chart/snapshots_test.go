@@ -9,22 +9,23 @@ import (
 
 func TestAPinnedRestoreSeesTheClustersOwnStore(t *testing.T) {
 	const pvc = "disasterRecovery.enabled=true disasterRecovery.pvc.existingClaim="
-	for store, expected := range map[string][2]string{
-		bucket:      {"s3://b/p", `["backups"]`},
-		pvc + "new": {"file:///own", `["backups","own"]`},
-		pvc + "old": {"file:///own", `["backups"]`},
+	for store, expected := range map[string]string{
+		bucket:      `OWN_STORE","value":"s3://b/p`,
+		pvc + "new": `OWN_LISTED","value":"true`,
+		pvc + "old": `OWN_STORE","value":"file:///own`,
 	} {
 		settings := strings.Fields(store + " startFromSnapshot.enabled=true startFromSnapshot.existingClaim=old")
 		all := etcdObjects(t, append(settings, "startFromSnapshot.snapshotFilename=a instead of b")...)
 		pod := get(all[restoreJob(all, "Job ns/shop-etcd-restore-")], "spec.template.spec")
-		for _, part := range []string{`"--key=a"`, `PIN","value":"a"`, `INSTEAD_OF","value":"b"`, `OWN_STORE","value":"` + expected[0]} {
+		for _, part := range []string{`"--key=a"`, `PIN","value":"a"`, `INSTEAD_OF","value":"b"`, expected} {
 			contains(t, asJSON(pod), part)
 		}
 		var volumes []any
 		for _, volume := range get(pod, "volumes").([]any) {
 			volumes = append(volumes, get(volume, "name"))
 		}
-		equal(t, "the volumes for "+store, asJSON(volumes), expected[1])
+		equal(t, "the volumes for "+store, asJSON(volumes), `["backups"]`)
+		equal(t, "a second Job for "+store, strings.Contains(asJSON(all), "--list-only"), store == pvc+"new")
 		contains(t, asJSON(all["CronJob ns/shop-etcd-snapshotter"]), `PIN","value":"a"`)
 	}
 }
@@ -39,5 +40,24 @@ func TestAPinnedSourceIsWarnedOf(t *testing.T) {
 	} {
 		manifest := accepted(t, parse(t, "startFromSnapshot: {enabled: true, "+values))
 		contains(t, strings.Join(strings.Fields(manifest), " "), expected)
+	}
+}
+
+func TestASourceThatIsAlwaysRestoredNeedsNoSecondStore(t *testing.T) {
+	settings := strings.Fields("disasterRecovery.enabled=true disasterRecovery.pvc.existingClaim=new " +
+		"startFromSnapshot.enabled=true startFromSnapshot.existingClaim=old")
+	all := asJSON(etcdObjects(t, append(settings, "startFromSnapshot.latestOf=a/b instead of any")...))
+	for _, part := range []string{`"--latest-of=a/b"`, `PIN","value":"a/b"`, `INSTEAD_OF","value":"any"`} {
+		contains(t, all, part)
+	}
+	equal(t, "a second Job", strings.Contains(all, "--list-only"), false)
+}
+
+func TestJobsFollowTheMembersOutOfAMeshButNotIntoOne(t *testing.T) {
+	for value, expected := range map[string]bool{"disabled": true, "enabled": false} {
+		all := etcdObjects(t, append(strings.Fields(bucket), `podAnnotations.linkerd\.io/inject=`+value)...)
+		for _, name := range []string{"Job ns/shop-etcd-check", "Pod ns/shop-etcd-test", "CronJob ns/shop-etcd-snapshotter"} {
+			equal(t, name+" with "+value, strings.Contains(asJSON(all[name]), "linkerd.io/inject"), expected)
+		}
 	}
 }

@@ -1,9 +1,11 @@
 //! The act stage. It executes the actions of a decision in order, and stops at the first that is not known to have
 //! succeeded.
 
+mod first_password;
 mod learner_slots;
 mod log;
 mod members;
+mod own_snapshots;
 mod snapshot_upload;
 mod start;
 mod token_key;

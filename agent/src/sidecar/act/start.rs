@@ -70,6 +70,10 @@ impl Executor {
             StartPlan::New { token, from_snapshot } if *from_snapshot && !install_prepared(member)? => {
                 Some(self.restore_order(member, seat, token)?)
             }
+            StartPlan::New {
+                token,
+                from_snapshot: false,
+            } => self.restore_of_users(member, seat, token)?,
             _ => None,
         };
         let learner_places = self.slots_for(member, plan)?;
@@ -102,7 +106,10 @@ impl Executor {
             cluster_id: HexId(founding_cluster_id(&member.observed.me.peer_url, token).0),
         };
         member.update_volume(|id| id.claim = Some(claim))?;
-        archive_uncommitted_wal(member)?;
+        // etcd would resume from a WAL that has no commits, and wait forever for a leader.
+        if opened(&mut member.volume)?.is_unborn()? {
+            archive_interrupted_start(member)?;
+        }
         let source = from_snapshot.then(|| self.restored_from(member)).transpose()?;
         member.update_volume(|id| id.restored_from = source)
     }
@@ -195,12 +202,9 @@ fn snapshot_source(member: &LocalMember) -> anyhow::Result<SnapshotSource> {
     })
 }
 
-/// Archives a WAL that has no commits. etcd would resume from it and wait forever for a leader.
-fn archive_uncommitted_wal(member: &mut LocalMember) -> anyhow::Result<()> {
+/// Archives the files of an etcd that was stopped before its first commit.
+pub(super) fn archive_interrupted_start(member: &mut LocalMember) -> anyhow::Result<()> {
     let volume = opened(&mut member.volume)?;
-    if !volume.is_unborn()? {
-        return Ok(());
-    }
     let found = volume.wal_metadata()?;
     let archiving = Archiving {
         reason: "unborn".into(),
@@ -222,5 +226,6 @@ fn archive_uncommitted_wal(member: &mut LocalMember) -> anyhow::Result<()> {
     if let Err(error) = volume.prune_unborn() {
         tracing::warn!(%error, "failed to delete older WALs that have no commits");
     }
+    member.observed.disk.leftovers = false;
     Ok(())
 }

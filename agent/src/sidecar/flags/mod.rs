@@ -143,7 +143,7 @@ pub(crate) fn restore_args(
     // An uploaded snapshot has a trailing hash for `etcdutl` to verify. A member's database file has none, and
     // neither has a snapshot in which the agent has set root's password.
     let hashed = snapshot.metadata().is_ok_and(|file| file.len() % 512 != 0);
-    vec![
+    let mut args = vec![
         "snapshot".into(),
         "restore".into(),
         format!("--skip-hash-check={}", !hashed),
@@ -153,9 +153,11 @@ pub(crate) fn restore_args(
         format!("--initial-cluster={name}={peer_url}"),
         format!("--initial-cluster-token={token}"),
         format!("--initial-advertise-peer-urls={peer_url}"),
-        format!("--bump-revision={bump}"),
-        "--mark-compacted".into(),
-    ]
+    ];
+    if bump > 0 {
+        args.extend([format!("--bump-revision={bump}"), "--mark-compacted".into()]);
+    }
+    args
 }
 
 /// The flags that require mutual TLS from clients and peers. The peer client certificate differs from the peer server

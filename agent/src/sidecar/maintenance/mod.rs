@@ -10,6 +10,7 @@ mod failover;
 mod followers;
 mod former_alarms;
 mod hash_check;
+mod next_password;
 mod password;
 mod reach;
 mod slow_disk;
@@ -30,7 +31,8 @@ use self::downgrade::Downgrade;
 use self::failover::Failover;
 use self::former_alarms::FormerAlarms;
 use self::hash_check::HashCheck;
-use self::password::{Problem, RootPassword};
+pub(crate) use self::password::Problem as PasswordProblem;
+use self::password::RootPassword;
 use self::reach::Reach;
 use self::slow_disk::SlowDisk;
 use self::space::Space;
@@ -99,8 +101,13 @@ impl Maintenance {
         marker
     }
 
+    /// Does what must be done while etcd serves and before this pod is replaced.
+    pub(crate) async fn prepare_next_pod(&self) {
+        self.password.prepare_next_pod().await;
+    }
+
     /// What is wrong with the chart's root password, if anything.
-    pub(crate) fn password_problem(&self) -> Option<Problem> {
+    pub(crate) fn password_problem(&self) -> Option<PasswordProblem> {
         self.password.problem()
     }
 

@@ -49,16 +49,12 @@ impl FailedConnections {
         self.at.is_some_and(|at| now.since(at) < KEPT)
     }
 
-    /// Adds the persistent failures to a seat's message. A command stays at the end, where it is easy to copy.
-    pub(crate) fn explain(&self, why: String, now: Time) -> String {
+    /// Names the persistent failures, if there are any.
+    pub(crate) fn lasting(&self, now: Time) -> Option<String> {
         let lasts = |it: &Failing| self.is_recent(now) && self.at >= Some(it.since.after(REPORT_AFTER));
         let lasting = self.failing.iter().filter(|(_, it)| lasts(it)).take(MOST_NAMED);
         let named = Vec::from_iter(lasting.map(|(address, it)| format!("{address} ({})", it.error.1))).join(", ");
-        match (named.is_empty(), why.contains("kubectl ")) {
-            (true, _) => why,
-            (false, true) => format!("cannot reach {named}; {why}"),
-            (false, false) => format!("{why}; cannot reach {named}"),
-        }
+        (!named.is_empty()).then_some(named)
     }
 }
 
@@ -72,19 +68,12 @@ mod tests {
         let mut after = |second: u64, error: Option<&str>| {
             let failure = error.map(|error| ("db-0 at 10.0.0.1:2379".to_owned(), error.to_owned()));
             connections.record(Time(second * 1_000), &failure);
-            connections.explain("waiting".into(), Time(second * 1_000))
+            connections.lasting(Time(second * 1_000)).unwrap_or_default()
         };
-        assert_eq!(after(0, Some("timeout")), "waiting");
-        assert_eq!(
-            after(10, Some("reset")),
-            "waiting; cannot reach db-0 at 10.0.0.1:2379 (timeout)"
-        );
-        assert_eq!(after(11, None), "waiting");
-        assert_eq!(after(12, Some("reset")), "waiting");
-        assert_eq!(
-            after(60, Some("reset")),
-            "waiting",
-            "nothing is known about the time between"
-        );
+        assert_eq!(after(0, Some("timeout")), "");
+        assert_eq!(after(10, Some("reset")), "db-0 at 10.0.0.1:2379 (timeout)");
+        assert_eq!(after(11, None), "");
+        assert_eq!(after(12, Some("reset")), "");
+        assert_eq!(after(60, Some("reset")), "", "nothing is known about the time between");
     }
 }

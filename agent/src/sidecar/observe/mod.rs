@@ -41,6 +41,7 @@ use super::rollback::observe::RollbackObserver;
 use crate::etcd::LIST_TIMEOUT;
 use crate::kubernetes::Slices;
 use crate::net::secure_get::ConnectionPool;
+use crate::pod::root_password::LENGTHS;
 use crate::socket::protocol::LaunchId;
 
 /// How long to wait for one etcd or agent. A later response from etcd is used in the next poll.
@@ -140,6 +141,17 @@ impl Observer {
         member.observed.retires = self.ctx.workload.settings().retires;
         member.observed.order_hinted = self.ctx.workload.settings().has_order;
         member.observed.rollback_hinted = self.ctx.workload.settings().has_rollback;
+        member.observed.record_emptied = self
+            .ctx
+            .watched_record
+            .borrow()
+            .as_ref()
+            .is_some_and(|record| record.was_emptied);
+        member.observed.lacks_password = member.observed.disk.wal.is_none()
+            && self
+                .ctx
+                .first_password()
+                .is_some_and(|password| !LENGTHS.contains(&password.len()));
         self.observe_etcd(member, at, peers, list).await;
         self.observe_links(member).await;
         self.check_new_learner(member).await;

@@ -355,6 +355,7 @@ mod tests {
             learner_places: 1,
             beyond_3_5: false,
             derives_token_key: true,
+            locked_out: None,
             downgrades: false,
             uptime_seconds: None,
             settled_voters: Vec::new(),

@@ -1,6 +1,7 @@
 //! The publish stage: the response to `/status`, the seat's entry in the EtcdCluster's status, its Events and gauges,
 //! and in the leader's agent the members.
 
+mod compose;
 pub(crate) mod http;
 mod stalled;
 mod state;
@@ -14,6 +15,7 @@ use std::sync::Arc;
 use muster_api::HexId;
 use muster_api::crd::status::{Quorum, SeatPhase, SeatStatus};
 use muster_api::protocol::status_report::StatusReport;
+use muster_api::reasons::cure::Installer;
 use muster_api::values::version::MinorVersion;
 use muster_membership::Action;
 use muster_membership::sickness::Finding;
@@ -23,12 +25,13 @@ use muster_membership::{
 };
 use tokio::sync::watch;
 
+use self::compose::{Details, Explanation, compose, published_quorum};
 use self::state::SeatState;
 use self::transfer::{DatabaseTransfer, bytes_in};
 use super::clock::wall_clock;
 use super::context::Context;
-use super::maintenance::Maintenance;
 use super::maintenance::wal_upgrade::ALL;
+use super::maintenance::{Maintenance, PasswordProblem};
 use super::member::LocalMember;
 use super::metrics::AgentMetrics;
 use super::sickness::Outcome;
@@ -105,9 +108,11 @@ impl Reporter {
         now: Time,
     ) {
         let finding = self.sickness.borrow().finding.clone();
-        let decision = &with_finding(decision, finding.as_ref(), &member.observed);
-        let why = self.message(member, decision, now);
-        let why = maintenance.password_problem().map_or(why, |it| it.to_string());
+        let Explanation { reason, message: why } = self.explain(member, decision, finding.clone(), maintenance, now);
+        let decision = &Decision {
+            reason,
+            ..decision.clone()
+        };
         self.note_state(member, decision, &why);
         let Some(state) = &self.state else { return };
         let status = member.observed.local.fresh(now);
@@ -120,15 +125,7 @@ impl Reporter {
             status,
             identity,
             list,
-            quorum: match (&finding, quorum(member, now)) {
-                (Some(Finding::DiskStalled), _) => Quorum::Lost,
-                // etcd cannot report its leader while it loads that leader's snapshot.
-                (Some(Finding::Busy(_)), Quorum::Lost) => Quorum::Unknown,
-                (Some(Finding::Busy(_)), seen) => seen,
-                // A stuck etcd remembers its last leader, which may be itself.
-                (Some(_), Quorum::Ok) => Quorum::Unknown,
-                (_, seen) => seen,
-            },
+            quorum: published_quorum(quorum(member, now), finding.as_ref()),
             voters: self.voters,
             maintenance,
             learner_slots,
@@ -155,21 +152,65 @@ impl Reporter {
             }
         }
         let compacted = maintenance.space.compaction_event(now);
-        if let Some(event) = compacted.filter(|event| self.event_log.is_new(event, now)) {
-            self.events.send(event);
+        for event in compacted
+            .into_iter()
+            .chain(self.warning_without_operator(maintenance, now))
+        {
+            if self.event_log.is_new(&event, now) {
+                self.events.send(event);
+            }
         }
     }
 
-    /// The decision's message, with the details that the core does not know.
-    fn message(&mut self, member: &LocalMember, decision: &Decision, now: Time) -> String {
-        let why = self
-            .transfer
-            .message(member, &self.ctx.config.data_dir(), decision, now);
-        match decision.reason {
-            Some(Reason::ApiServerSilent) => format!("{why} (API server: {})", self.ctx.config.api_address()),
-            Some(Reason::Serving | Reason::DiskStalled | Reason::Defragmenting) => why,
-            _ => member.connections.explain(why, now),
+    /// The Event for a fault that an operator would put into the cluster's conditions.
+    fn warning_without_operator(&self, maintenance: &Maintenance, now: Time) -> Option<SeatEvent> {
+        if self.ctx.workload.settings().installer == Installer::Operator {
+            return None;
         }
+        let state = self.state.as_ref()?;
+        let (reason, note) = if state.reason == Some(Reason::AuthenticationUnsettled) {
+            (Reason::AuthenticationUnsettled, state.why.clone())
+        } else if let Some(cause) = maintenance.space.why_still_full(now) {
+            (
+                Reason::DatabaseFull,
+                format!("the database has reached its quota, and etcd rejects writes. {cause}"),
+            )
+        } else {
+            return None;
+        };
+        Some(SeatEvent {
+            warning: true,
+            reason,
+            note,
+            seat: self.ctx.seat,
+            member: None,
+        })
+    }
+
+    /// The decision's reason and message, with what the core does not know.
+    fn explain(
+        &mut self,
+        member: &LocalMember,
+        decision: &Decision,
+        finding: Option<Finding>,
+        maintenance: &Maintenance,
+        now: Time,
+    ) -> Explanation {
+        let details = Details {
+            installer: self.ctx.workload.settings().installer,
+            finding,
+            password_problem: maintenance.password_problem(),
+            transfer: self
+                .transfer
+                .progress(member, &self.ctx.config.data_dir(), decision, now),
+            api_server: self.ctx.config.api_address(),
+            unreachable: member.connections.lasting(now),
+        };
+        let decided = Explanation {
+            reason: decision.reason,
+            message: decision.why.clone(),
+        };
+        compose(decided, &details, &member.observed.me)
     }
 
     /// Records the phase, reason and message. A change is logged and sent to the waiting preStop hooks.
@@ -192,10 +233,7 @@ impl Reporter {
             name: self.ctx.config.pod.clone(),
             pod_uid: Some(self.ctx.config.pod_uid.clone()),
             phase: seat_phase(facts.state.phase),
-            reason: match facts.maintenance.password_problem() {
-                Some(_) => Reason::AuthenticationUnsettled.name().to_owned(),
-                None => facts.state.reason_name(),
-            },
+            reason: facts.state.reason_name(),
             why: facts.state.why.clone(),
             member_id: facts.identity.map(|id| HexId(id.member.0)),
             quorum: facts.quorum,
@@ -283,6 +321,7 @@ impl Reporter {
             // If etcd does not respond, the last known value may be stale.
             beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
             derives_token_key: true,
+            locked_out: Some(facts.maintenance.password_problem() == Some(PasswordProblem::Rejected)),
             downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),
             uptime_seconds: Some(self.ctx.age().as_secs()),
             settled_voters: self.settled_voters(member),
@@ -344,15 +383,6 @@ impl Reporter {
         let voters = member.voters.voters().iter().filter(|_| settled);
         voters.map(|id| HexId(id.0)).collect()
     }
-}
-
-/// The decision, with the reason and the message of a finding that says more.
-fn with_finding(decision: &Decision, finding: Option<&Finding>, observed: &Observed) -> Decision {
-    let mut decision = decision.clone();
-    if let Some((reason, why)) = finding.and_then(|it| it.replacing(decision.reason, &observed.me)) {
-        (decision.reason, decision.why) = (Some(reason), why);
-    }
-    decision
 }
 
 /// The oldest minor version that can start with the data, now and after whatever etcd does with it next.

@@ -2,10 +2,11 @@
 
 use muster_api::crd::status::Quorum;
 use muster_api::protocol::status_report::StatusReport;
-use muster_membership::Me;
 use muster_membership::sickness::Finding;
+use muster_membership::{Me, Reason};
 use tokio::sync::watch;
 
+use super::compose::{Details, Explanation, compose};
 use crate::kubernetes::Publisher;
 use crate::sidecar::sickness::Outcome;
 
@@ -17,15 +18,22 @@ pub(super) async fn report(
     report: watch::Sender<Option<StatusReport>>,
 ) {
     while sickness.changed().await.is_ok() {
-        let finding = sickness
-            .borrow()
-            .finding
-            .clone()
-            .filter(|it| *it == Finding::DiskStalled);
-        let Some((reason, why)) = finding.and_then(|it| it.replacing(None, &me)) else {
+        let finding = sickness.borrow().finding.clone();
+        if finding != Some(Finding::DiskStalled) {
             continue;
+        }
+        let details = Details {
+            finding,
+            ..Details::default()
         };
-        let state = || (reason.name().to_owned(), why.clone(), Quorum::Lost);
+        let Explanation { reason, message } = compose(Explanation::default(), &details, &me);
+        let state = || {
+            (
+                reason.map_or("", Reason::name).to_owned(),
+                message.clone(),
+                Quorum::Lost,
+            )
+        };
         publisher.leader.send_replace(None);
         publisher.seat.send_modify(|seat| {
             if let Some(seat) = seat {

@@ -21,17 +21,21 @@ pub(super) struct DatabaseTransfer {
 }
 
 impl DatabaseTransfer {
-    /// Returns the message to publish for `decision`. For a learner that does not respond yet, it includes the progress.
-    pub(super) fn message(&mut self, member: &LocalMember, data: &Path, decision: &Decision, now: Time) -> String {
+    /// Measures the progress of a learner that does not respond yet.
+    pub(super) fn progress(
+        &mut self,
+        member: &LocalMember,
+        data: &Path,
+        decision: &Decision,
+        now: Time,
+    ) -> Option<String> {
         let learns = member.volume.as_ref().is_some_and(|volume| volume.identity().learner);
         if !learns || decision.reason != Some(Reason::EtcdStarting) {
             *self = Self::default();
-            return decision.why.clone();
+            return None;
         }
-        match self.note(now, bytes_in(data, "snap"), member.observed.database) {
-            Some(progress) => format!("{}: {progress}", decision.why),
-            None => decision.why.clone(),
-        }
+        self.note(now, bytes_in(data, "snap"), member.observed.database)
+            .map(str::to_owned)
     }
 
     /// Records that `bytes` of `whole` have arrived at `now`. Returns the progress text, once there is a rate.

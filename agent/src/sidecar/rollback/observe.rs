@@ -76,7 +76,9 @@ fn preparation(preparer: Option<Preparer>, volume: &Volume, peer_url: &str) -> P
             index_limit: attempt.index_limit,
         }),
         (_, Some(Preparer::Running)) => Preparation::Running,
-        (_, None) => failed("its launcher is from an earlier release: delete the pod, and order the rollback again"),
+        (_, None) => failed(
+            "its launcher is from an earlier release: restart the cluster with kubectl muster restart, and order the rollback again",
+        ),
         (None, Some(_)) => Preparation::NotStarted,
         (Some((_, id)), Some(Preparer::Failed { snapshot, why, stderr }))
             if snapshot == volume.staged_snapshot(&id) =>

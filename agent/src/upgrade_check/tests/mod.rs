@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::decide::*;
 use super::facts::*;
+use super::refusal::Refusal;
 
 mod dead_ends;
 mod password;
@@ -59,6 +60,7 @@ fn healthy(replicas: u32) -> Case {
             }),
             is_foreign: false,
             lockout: None,
+            bound_pvcs: Default::default(),
             record: Some(BirthRecord::formed("", HexId(7)).with_peer_service(&names())),
             pods: (0..replicas).map(|seat| (seat, pod(seat))).collect(),
             pvcs: (0..replicas).map(|seat| (seat, pvc.clone())).collect(),
@@ -67,6 +69,7 @@ fn healthy(replicas: u32) -> Case {
             replicas,
             template: "old".into(),
             storage: "old".into(),
+            pvc_spec: None,
             ephemeral: false,
             tls: false,
             password: false,
@@ -310,7 +313,7 @@ fn what_cannot_work_is_refused() {
     with(|found, _| found.record = Some(BirthRecord::formed("", HexId(7))))
         .expect_refusal("without the Service db-headless");
     with(|_, change| change.tls = true).expect_refusal("keep tls.mode");
-    with(|_, change| change.storage = "new".into()).expect_refusal("persistence cannot change");
+    with(|_, change| change.storage = "new".into()).expect_refusal("cannot change persistence");
     with(|_, change| change.options = vec!["--quota-backend-bytes=4Gi".into()])
         .expect_refusal("in extraEnvVars or etcdOptions");
     healthy(3)
@@ -398,4 +401,21 @@ fn a_recovery_is_interrupted_only_if_its_founder_fails() {
     assert_eq!(case(&[1, 2]).ends(), "");
     assert_eq!(case(&[0]).ends(), "db-0 db-1 db-2");
     case(&[0]).etcd("3.7.3").expect_refusal("keep image.tag");
+}
+
+#[test]
+fn a_leftover_partition_does_not_swallow_a_change() {
+    let paused = |case: Case, from| case.with(|found, _| found.set.as_mut().unwrap().partition = from);
+    paused(healthy(3), 3).rolling().expect_refusal("ResumeRollout");
+    paused(healthy(3), 3).rolling().to(5).expect_refusal("ResumeRollout");
+    paused(healthy(3), 3).rolling().to(2).expect_refusal("ResumeRollout");
+    paused(healthy(1), 1).ephemeral().rolling().expect_refusal("cure: None");
+    paused(healthy(3), 3).to(5).passes();
+    paused(healthy(3), 2).rolling().passes();
+    paused(healthy(3), 2).rolling().to(2).passes();
+}
+
+#[test]
+fn a_lone_ephemeral_member_is_scaled_before_it_is_changed() {
+    healthy(1).ephemeral().to(3).rolling().expect_refusal("ScaleFirst(3)");
 }

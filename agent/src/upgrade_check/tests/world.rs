@@ -5,7 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use muster_api::protocol::status_report::{Quorum, SeatPhase};
 use muster_api::reasons::cure::{Cure, Installer, Step};
 
+use super::super::volumes::PvcSpec;
 use super::*;
+
+/// How often advice may ask for another upgrade first.
+const MOST_DETOURS: u32 = 3;
 
 /// What a wrong setting does to a pod.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,8 +45,30 @@ pub(super) struct Template {
 pub(super) struct Values {
     pub(super) replicas: u32,
     pub(super) template: Template,
-    /// Whether new PVCs get volumes, which depends on `storageClass`, `size`, `accessModes` and `selector`.
-    pub(super) binds: bool,
+    /// `None` without persistence.
+    pub(super) claim: Option<Claim>,
+}
+
+/// A PVC or its template.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Claim {
+    /// A PVC of the class `absent` gets no volume.
+    pub(super) class: &'static str,
+    pub(super) access_mode: &'static str,
+    pub(super) gibibytes: u32,
+}
+
+impl Claim {
+    pub(super) fn binds(self) -> bool {
+        self.class != "absent"
+    }
+
+    fn spec(self) -> PvcSpec {
+        let requests = json!({ "storage": format!("{}Gi", self.gibibytes) });
+        PvcSpec(
+            json!({ "storageClassName": self.class, "accessModes": [self.access_mode], "resources": { "requests": requests } }),
+        )
+    }
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -55,6 +81,7 @@ struct Set {
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct World {
+    /// Whether the present pods have their data in an emptyDir.
     ephemeral: bool,
     /// The number of pods that find a node.
     room: u32,
@@ -64,15 +91,13 @@ pub(super) struct World {
     pub(super) harm: Option<String>,
     set: Option<Set>,
     pods: BTreeMap<u32, Template>,
-    /// Whether each PVC is bound.
-    pvcs: BTreeMap<u32, bool>,
+    pvcs: BTreeMap<u32, Claim>,
     voters: BTreeSet<u32>,
 }
 
 impl World {
-    pub(super) fn install(values: Values, ephemeral: bool, room: u32) -> Self {
+    pub(super) fn install(values: Values, room: u32) -> Self {
         let mut world = Self {
-            ephemeral,
             room,
             ..Self::default()
         };
@@ -86,8 +111,9 @@ impl World {
         let change = Change {
             replicas: values.replicas,
             template: values.template.digest(),
-            storage: values.binds.to_string(),
-            ephemeral: self.ephemeral,
+            storage: format!("{:?}", values.claim),
+            pvc_spec: values.claim.map(Claim::spec),
+            ephemeral: values.claim.is_none(),
             password: values.template.fault == Some(Fault::NoPassword),
             etcd_version: values.template.version().parse().unwrap(),
             ..healthy(0).change
@@ -103,18 +129,43 @@ impl World {
 
     /// Runs Helm, and follows the cure if the check refuses.
     pub(super) fn insist(&mut self, values: Values) -> Result<(), String> {
+        self.insist_within(values, MOST_DETOURS)
+    }
+
+    fn insist_within(&mut self, values: Values, detours: u32) -> Result<(), String> {
         let Err(refusal) = self.helm(values) else { return Ok(()) };
-        match refusal.cure.ok_or(refusal.cause)? {
-            Cure::ScaleLater(replicas) => {
-                assert_ne!(replicas, values.replicas);
-                self.insist(Values { replicas, ..values })?;
-                self.helm(values).map_err(|it| format!("refused later: {}", it.cause))
+        let present = self.values().unwrap_or(values);
+        let detour = match refusal.cure.ok_or(refusal.cause)? {
+            Cure::ScaleLater(replicas) => Values { replicas, ..values },
+            Cure::VolumesLater => Values {
+                claim: present.claim,
+                ..values
+            },
+            Cure::ScaleFirst(replicas) => {
+                self.helm(Values { replicas, ..present })
+                    .map_err(|refusal| refusal.cause)?;
+                self.follow(&Step::AwaitRollout, values)?;
+                Values { replicas, ..values }
             }
-            cure => cure
-                .steps(Installer::Chart)
-                .iter()
-                .try_for_each(|step| self.follow(step, values)),
-        }
+            cure => {
+                return cure
+                    .steps(Installer::Chart)
+                    .iter()
+                    .try_for_each(|step| self.follow(step, values));
+            }
+        };
+        let left = detours.checked_sub(1).ok_or("the advice goes in a circle")?;
+        self.insist_within(detour, left)?;
+        self.insist_within(values, left)
+    }
+
+    /// The values that Helm has applied last.
+    pub(super) fn values(&self) -> Option<Values> {
+        self.set.map(|set| set.values)
+    }
+
+    pub(super) fn voters(&self) -> u32 {
+        self.voters.len().try_into().unwrap()
     }
 
     pub(super) fn follow(&mut self, step: &Step, values: Values) -> Result<(), String> {
@@ -126,10 +177,26 @@ impl World {
             Step::DeleteStatefulSet if self.voters.is_empty() => (self.set, self.pods) = (None, BTreeMap::new()),
             Step::DeleteBirthRecord if self.voters.is_empty() => {}
             Step::DeletePods(seats) => seats.iter().for_each(|seat| self.delete(*seat)),
-            Step::DeletePvcs(seats) if seats.iter().all(|seat| !self.pvcs[seat]) => {
+            Step::DeletePvcs(seats) if seats.iter().all(|seat| !self.pvcs[seat].binds()) => {
                 self.pvcs.retain(|seat, _| !seats.contains(seat))
             }
             Step::AwaitReady(seats) if seats.iter().all(|seat| self.is_ready(*seat)) => {}
+            Step::AwaitRollout if self.values().is_some_and(|values| self.has_rolled_out(values)) => {}
+            Step::ExpandPvcs(seats, size) => {
+                for seat in seats {
+                    self.pvcs.get_mut(seat).unwrap().gibibytes = size.trim_end_matches("Gi").parse().unwrap();
+                }
+            }
+            Step::Replace(seat) => {
+                self.delete(*seat);
+                self.pvcs.remove(seat);
+                if !self.has_quorum() {
+                    self.harm.get_or_insert(format!("replacing seat {seat}"));
+                }
+                self.settle();
+                // The plugin waits for the new member.
+                return self.follow(&Step::AwaitReady(vec![*seat]), values);
+            }
             Step::AwaitGone(seats) if !seats.iter().any(|seat| self.pods.contains_key(seat)) => {}
             _ => return Err(format!("{step:?} fails")),
         }
@@ -137,8 +204,20 @@ impl World {
         Ok(())
     }
 
-    /// Whether exactly the members of these values serve, and rollouts are not paused.
+    /// Whether the members and their volumes are as the values say.
     pub(super) fn runs(&self, values: Values) -> bool {
+        let volume_of = |seat: &u32| {
+            if self.ephemeral {
+                None
+            } else {
+                self.pvcs.get(seat).copied()
+            }
+        };
+        self.has_rolled_out(values) && self.voters.iter().all(|seat| volume_of(seat) == values.claim)
+    }
+
+    /// Whether exactly the members of these values serve, and rollouts are not paused.
+    fn has_rolled_out(&self, values: Values) -> bool {
         let is_done = |seat: &u32| self.is_ready(*seat) && self.pods[seat] == values.template;
         self.set
             .is_some_and(|set| set.values == values && set.partition == Some(0))
@@ -151,6 +230,9 @@ impl World {
     }
 
     fn apply(&mut self, values: Values) {
+        if self.pods.is_empty() {
+            self.ephemeral = values.claim.is_none();
+        }
         self.set = Some(Set {
             values,
             current: self.set.map_or(values.template, |set| set.current),
@@ -193,8 +275,8 @@ impl World {
                 } else {
                     values.template
                 };
-                if !self.ephemeral {
-                    self.pvcs.entry(seat).or_insert(values.binds);
+                if let Some(claim) = values.claim {
+                    self.pvcs.entry(seat).or_insert(claim);
                 }
                 if template.fault != Some(Fault::Rejected) {
                     self.pods.entry(seat).or_insert(template);
@@ -222,7 +304,7 @@ impl World {
 
     fn is_scheduled(&self, seat: u32) -> bool {
         let fits = |pod: &Template| pod.fault != Some(Fault::Unschedulable);
-        seat < self.room && self.pvcs.get(&seat) != Some(&false) && self.pods.get(&seat).is_some_and(fits)
+        seat < self.room && self.pvcs.get(&seat).is_none_or(|pvc| pvc.binds()) && self.pods.get(&seat).is_some_and(fits)
     }
 
     fn fault(&self, seat: u32) -> Option<Fault> {
@@ -256,13 +338,20 @@ impl World {
             bound,
             ..PvcFacts::default()
         };
-        found.pvcs = self.pvcs.iter().map(|(seat, bound)| (*seat, pvc(*bound))).collect();
+        found.pvcs = self
+            .pvcs
+            .iter()
+            .map(|(seat, claim)| (*seat, pvc(claim.binds())))
+            .collect();
+        let bound = self.pvcs.iter().filter(|(_, claim)| claim.binds());
+        found.bound_pvcs = bound.map(|(seat, claim)| (*seat, claim.spec())).collect();
         found.set = self.set.map(|set| FoundSet {
             replicas: set.values.replicas,
             is_edited: set.partition.is_none(),
             partition: set.partition.unwrap_or(0),
             template: Some(set.values.template.digest()),
-            storage: Some(set.values.binds.to_string()),
+            storage: Some(format!("{:?}", set.values.claim)),
+            pvc_spec: set.values.claim.map(Claim::spec),
             current_revision: Some(set.current.digest()),
             update_revision: set.partition.map(|_| set.values.template.digest()),
             ..FoundSet::default()
@@ -280,11 +369,12 @@ impl World {
         pod.facts.ready = votes && self.has_quorum();
         pod.is_available = self.is_ready(seat);
         pod.fails = !self.works(seat) && fault != Some(Fault::Waits);
+        pod.is_ephemeral = self.ephemeral;
         pod.revision = Some(template.digest());
         pod.version = template.version().parse().ok();
         pod.has_password = template.fault == Some(Fault::NoPassword);
         let report = pod.report.as_mut().unwrap();
-        report.voters = self.voters.len().try_into().unwrap();
+        report.voters = self.voters();
         report.member_id = Some(HexId(seat.into()));
         report.settled_voters = self.voters.iter().map(|it| HexId((*it).into())).collect();
         report.phase = if votes { SeatPhase::Voter } else { SeatPhase::Waiting };

@@ -103,6 +103,9 @@ pub struct StatusReport {
     /// True if the agent can give etcd a token key that depends on the cluster ID.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub derives_token_key: bool,
+    /// Whether etcd rejects every root password that the agent knows. Absent before release 0.5.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub locked_out: Option<bool>,
     /// True if a downgrade of etcd is requested.
     #[serde(default)]
     pub downgrades: bool,
@@ -325,6 +328,7 @@ mod tests {
             learner_places: 8,
             beyond_3_5: true,
             derives_token_key: false,
+            locked_out: None,
             downgrades: false,
             uptime_seconds: Some(60),
             settled_voters: vec![HexId(1)],

@@ -190,6 +190,8 @@ impl View {
             version_gap: None,
             limit_gap: None,
             lacks_etcdutl: false,
+            lacks_password: false,
+            record_emptied: false,
             // Turns have a model of their own.
             deletion: None,
             defragmentation: None,

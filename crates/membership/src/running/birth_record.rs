@@ -1,10 +1,10 @@
-//! Keeps the birth record in the phase `formed`, and recreates it if it was deleted.
+//! Keeps the birth record in the phase `formed`, and recreates it if it was deleted or emptied.
 
 use muster_reasons::Reason;
 
 use crate::running::fallback::is_fallback;
 use crate::running::{fallback, pending_work, publication};
-use crate::timing::{BIRTH_RECORD_INTERVAL, BIRTH_RECORD_INTERVAL_AT_REST, TIME_TO_DEPUTISE};
+use crate::timing::{BIRTH_RECORD_INTERVAL, BIRTH_RECORD_INTERVAL_AT_REST, RETRY_INTERVAL, TIME_TO_DEPUTISE};
 use crate::types::{
     Action, Attempts, Birth, BirthPhase, Draft, EtcdStatus, Freshness, Memory, Need, Observed, Phase, Time,
 };
@@ -83,7 +83,9 @@ pub(crate) fn birth_record(
 /// Whether it is time to read the birth record.
 fn is_due(observed: &Observed, leads: bool, memory: &mut Memory, now: Time) -> bool {
     // A seat that lost its volume needs the record too, but its old member is still listed. The slow check covers it.
-    let interval = if pending_work::lacks_members(observed) {
+    let interval = if observed.record_emptied {
+        RETRY_INTERVAL
+    } else if pending_work::lacks_members(observed) {
         BIRTH_RECORD_INTERVAL
     } else {
         BIRTH_RECORD_INTERVAL_AT_REST

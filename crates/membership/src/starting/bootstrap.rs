@@ -118,6 +118,11 @@ fn found(observed: &Observed, birth: &Birth, token: &str) -> Draft {
         Draft::act(Phase::Founding, Reason::Founding, why, [Action::Start(plan)])
     };
     match &birth.snapshot {
+        None if observed.lacks_password => wait(
+            Reason::AuthenticationUnsettled,
+            "the cluster does not start without a usable root password",
+            RETRY_INTERVAL,
+        ),
         None => start(
             "this volume holds the bootstrap claim: starting etcd as the first member",
             false,

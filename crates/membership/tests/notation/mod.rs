@@ -151,6 +151,8 @@ impl Scene {
             "leaderless" => o.leaderless_since = Some(since(value, self.now)?),
             "outage" => o.outage = (value != "none").then(|| value.to_owned()),
             "etcdutl" => o.lacks_etcdutl = value == "missing",
+            "password" => o.lacks_password = value == "unusable",
+            "watched record" => o.record_emptied = value == "emptied",
             "retires" => o.retires = value == "yes",
             "voters" => o.voters_since = Some(since(value, self.now)?),
             "unchanged" => o.view_since = Some(since(value, self.now)?),

@@ -298,6 +298,8 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         retires: c.rarely(4),
         database: u64::from(c.up_to(9)) << 27,
         deletion: None,
+        lacks_password: bytes.last().is_some_and(|byte| byte % 8 == 6),
+        record_emptied: bytes.last().is_some_and(|byte| byte % 8 == 5),
         lacks_etcdutl: bytes.last().is_some_and(|byte| byte % 8 == 7),
         ..Observed::nothing_yet(me(seat), "t".into())
     };

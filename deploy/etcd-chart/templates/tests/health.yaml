@@ -1,49 +1,54 @@
 {{- include "muster-etcd.read" . }}
-{{- $name := include "muster-etcd.name" . }}
-{{- $pod := (include "muster-etcd.pod" . | fromJson).spec }}
-{{- $agent := last $pod.initContainers }}
-{{- $secure := ne .Values.tls.mode "Disabled" }}
+{{- /* A test's pod. Takes a list: the root context, the suffix of its name, and its container. */}}
+{{- define "muster-etcd.testPod" }}
+{{- $root := first . }}
+{{- $container := last . }}
+{{- $agent := last (include "muster-etcd.pod" $root | fromJson).spec.initContainers }}
+{{- $metadata := include "muster-etcd.hookPodMetadata" $root | fromYaml }}
+---
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ $name }}-test
-  namespace: {{ quote .Release.Namespace }}
-  labels: {{ include "muster-etcd.hookLabels" . }}
+  name: {{ include "muster-etcd.name" $root }}-{{ index . 1 }}
+  namespace: {{ quote $root.Release.Namespace }}
+  labels: {{ toJson $metadata.labels }}
   annotations:
-    {{- range $key, $value := include "muster-etcd.entries" (list . .Values.commonAnnotations .Values.upgradeCheck.podAnnotations) | fromJson }}
+    {{- range $key, $value := $metadata.annotations }}
     {{ quote $key }}: {{ quote $value }}
     {{- end }}
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  {{- include "muster-etcd.hookPod" . | nindent 2 }}
+  {{- include "muster-etcd.hookPod" $root | nindent 2 }}
   automountServiceAccountToken: false
-  containers:
-    - name: etcdctl
-      image: {{ quote (first $pod.containers).image }}
-      command:
-        - etcdctl
-        - endpoint
-        - health
-        - --cluster
-        - --endpoints={{ ternary "https" "http" $secure }}://{{ $name }}.{{ .Release.Namespace }}.svc:2379
-        {{- if $secure }}
-        - --cacert=/tls/ca.crt
-        - --cert=/tls/tls.crt
-        - --key=/tls/tls.key
-        {{- end }}
-      {{- with include "muster-etcd.password" . | fromJson }}
-      env:
-        - {name: ETCDCTL_USER, value: root}
-        - {name: ETCDCTL_PASSWORD, valueFrom: {secretKeyRef: {{ toJson . }}}}
-      {{- end }}
-      resources: {{ toJson $agent.resources }}
-      securityContext: {{ toJson $agent.securityContext }}
-  {{- if $secure }}
-      volumeMounts:
-        - {name: tls, mountPath: /tls, readOnly: true}
+  {{- if ne $root.Values.tls.mode "Disabled" }}
+  {{- $_ := set $container "volumeMounts" (list (dict "name" "tls" "mountPath" "/tls/agent" "readOnly" true)) }}
   volumes:
     - name: tls
       secret:
-        secretName: {{ include "muster-etcd.secretName" (list . "agent") | quote }}
+        secretName: {{ include "muster-etcd.secretName" (list $root "agent") | quote }}
   {{- end }}
+  containers:
+    - {{ pick $agent "resources" "securityContext" | merge $container | toJson }}
+{{- end }}
+
+{{- $pod := (include "muster-etcd.pod" . | fromJson).spec }}
+{{- $secure := ne .Values.tls.mode "Disabled" }}
+{{- $host := printf "%s.%s.svc" (include "muster-etcd.name" .) .Release.Namespace }}
+{{- $url := printf "%s://%s:2379" (ternary "https" "http" $secure) $host }}
+{{- $password := include "muster-etcd.password" . | fromJson }}
+
+{{- $command := list "etcdctl" "endpoint" "health" "--cluster" (print "--endpoints=" $url) }}
+{{- if $secure }}{{ $command = concat $command (list "--cacert=/tls/agent/ca.crt" "--cert=/tls/agent/tls.crt" "--key=/tls/agent/tls.key") }}{{ end }}
+{{- $health := dict "name" "etcdctl" "image" (first $pod.containers).image "command" $command }}
+{{- with $password }}
+{{- $_ := set $health "env" (list (dict "name" "ETCDCTL_USER" "value" "root") (dict "name" "ETCDCTL_PASSWORD" "valueFrom" (dict "secretKeyRef" .))) }}
+{{- end }}
+{{- include "muster-etcd.testPod" (list . "test" $health) }}
+
+{{- /* etcdctl takes any password while authentication is off. */}}
+{{- if and $password (not (include "muster-etcd.isBefore05" .Values.agent.image.tag)) }}
+{{- $arguments := list "check-password" (print "--endpoint=" $url) }}
+{{- if $secure }}{{ $arguments = concat $arguments (list "--tls-dir=/tls" (print "--tls-name=" $host)) }}{{ end }}
+{{- include "muster-etcd.testPod" (list . "test-auth" (dict "name" "check" "image" (last $pod.initContainers).image "args" $arguments)) }}
+{{- end }}

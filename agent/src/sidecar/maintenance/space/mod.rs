@@ -18,6 +18,7 @@ mod room;
 mod simulation;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use muster_api::protocol::status_report::RoomReport;
 use muster_membership::Time;
@@ -33,6 +34,8 @@ use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 use crate::socket::server::DefragRequest;
 
+const TIME_TO_FREE: Duration = Duration::from_secs(20);
+
 /// The tasks that free space in the database.
 #[derive(Debug)]
 pub(crate) struct Space {
@@ -46,8 +49,8 @@ pub(crate) struct Space {
     /// The etcd options, which hold the quota if etcd does not report it.
     options: Vec<String>,
     nearly_full: bool,
-    /// Whether the local member leads a cluster whose database is full.
-    leads_full: bool,
+    /// Since when the local member leads a cluster whose database is full.
+    leads_full_since: Option<Time>,
 }
 
 impl Space {
@@ -67,7 +70,7 @@ impl Space {
             quota_alarm: Task::spawn(|full| quota_alarm::disarm(ctx.clone(), options.clone(), full)),
             options,
             nearly_full: false,
-            leads_full: false,
+            leads_full_since: None,
         })
     }
 
@@ -76,7 +79,8 @@ impl Space {
         let view = &MemberView { usage, ..*view };
         self.nearly_full = usage.is_nearly_full(self.nearly_full);
         let comes_first = self.comes_first(view);
-        self.leads_full = view.leads && view.usage.full;
+        let leads_full = view.leads && view.usage.full;
+        self.leads_full_since = leads_full.then(|| self.leads_full_since.unwrap_or(view.now));
         self.room.update(view);
         self.compaction.update(view, self.shortage().is_some());
         self.defrag.update(
@@ -85,7 +89,7 @@ impl Space {
             self.compaction.outcome().finding == Some(Finding::Full),
         );
         self.orders.update(&self.ctx, view);
-        self.quota_alarm.set(self.leads_full && comes_first.is_none());
+        self.quota_alarm.set(leads_full && comes_first.is_none());
     }
 
     /// What takes priority even over a full database. etcd 3.5 would lift `CORRUPT` together with `NOSPACE`, the quota
@@ -128,9 +132,14 @@ impl Space {
         let (defrag, shortage) = (self.defrag.step(), self.shortage().or(outcome.shortage.as_deref()));
         match outcome.finding {
             Some(finding) => message::explain(finding, defrag.as_ref(), shortage, &name),
-            None if self.leads_full => message::without_compaction(defrag.as_ref(), shortage),
+            None if self.leads_full_since.is_some() => message::without_compaction(defrag.as_ref(), shortage),
             None => String::new(),
         }
+    }
+
+    /// In the leader's agent, the explanation for a full database, once the tasks have had time to free it or to find the cause.
+    pub(crate) fn why_still_full(&self, now: Time) -> Option<String> {
+        (now.since(self.leads_full_since?) >= TIME_TO_FREE).then(|| self.database_message())
     }
 
     /// The Event for an early compaction that has just finished.

@@ -336,6 +336,8 @@ pub struct Observed {
     pub launcher: Launcher,
     /// Whether the launcher has reported that etcd's image has no `etcdutl`.
     pub lacks_etcdutl: bool,
+    /// Whether a new cluster is to have a root password, and the pod has none that etcd can use.
+    pub lacks_password: bool,
     /// Whether Services have stopped sending new clients to this pod.
     pub drained: bool,
     /// The failed starts of etcd, if the last start failed. Cleared when etcd serves.
@@ -356,6 +358,8 @@ pub struct Observed {
     pub replicas: Option<u32>,
     /// The birth record; `None` if the API server says that there is none.
     pub birth: Reading<Option<Birth>>,
+    /// Whether the watch has seen a formed birth record being overwritten with an unclaimed one. A hint.
+    pub record_emptied: bool,
     /// The cluster ID in the EtcdCluster's status.
     pub status_cluster: Reading<Option<ClusterId>>,
     /// The members in the EtcdCluster's status; `None` if there is no EtcdCluster.
@@ -445,6 +449,7 @@ impl Observed {
             disk: Disk::default(),
             launcher: Launcher::Absent,
             lacks_etcdutl: false,
+            lacks_password: false,
             drained: false,
             failed_starts: None,
             first_start: None,
@@ -455,6 +460,7 @@ impl Observed {
             rollback_hinted: false,
             replicas: None,
             birth: Reading::default(),
+            record_emptied: false,
             status_cluster: Reading::default(),
             published: Reading::default(),
             endpoint: Reading::default(),

@@ -49,7 +49,7 @@ impl Defragmenter {
         // The other members have the same data and the same limit.
         let has_died = |it: &&Member| details(it, it).is_ok_and(|it| it.room.defragmentation_was_fatal);
         if let Some(Member { name, .. }) = scene.members.iter().find(has_died) {
-            let cure = "raise etcd's memory limit if it was OOMKilled, or delete that pod to try again";
+            let cure = "raise etcd's memory limit if it was OOMKilled, or try again with kubectl muster defrag";
             return waits(due, &format!("etcd in {name} exited during the last one, so {cure}"));
         }
         if let Some((at, error, before)) = &self.failure {

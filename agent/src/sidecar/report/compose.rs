@@ -1,0 +1,154 @@
+//! Composes the reason and the message that a seat publishes. Pure.
+
+use muster_api::crd::status::Quorum;
+use muster_api::reasons::cure::Installer;
+use muster_membership::sickness::Finding;
+use muster_membership::{Me, Reason};
+
+use crate::sidecar::maintenance::PasswordProblem;
+use crate::wording::cure_for;
+
+/// A seat's reason and message.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Explanation {
+    pub(super) reason: Option<Reason>,
+    pub(super) message: String,
+}
+
+/// What the agent knows besides the core's decision.
+#[derive(Debug, Default)]
+pub(super) struct Details {
+    pub(super) installer: Installer,
+    pub(super) finding: Option<Finding>,
+    pub(super) password_problem: Option<PasswordProblem>,
+    /// How much of the database a learner has received.
+    pub(super) transfer: Option<String>,
+    pub(super) api_server: String,
+    /// The connections to other pods that keep failing.
+    pub(super) unreachable: Option<String>,
+}
+
+/// A hung disk goes first, because other agents act on that reason. Then come the root password, another finding that says more
+/// than the decision, and the decision.
+pub(super) fn compose(decided: Explanation, details: &Details, me: &Me) -> Explanation {
+    let disk_hangs = details.finding == Some(Finding::DiskStalled);
+    if !disk_hangs && let Some(problem) = &details.password_problem {
+        return Explanation {
+            reason: Some(Reason::AuthenticationUnsettled),
+            message: problem.to_string(),
+        };
+    }
+    let found = details
+        .finding
+        .as_ref()
+        .and_then(|finding| finding.replacing(decided.reason, me));
+    let Explanation { reason, mut message } = found.map_or(decided, |(reason, message)| Explanation {
+        reason: Some(reason),
+        message,
+    });
+    if let Some(cure) = reason.and_then(cure_for) {
+        message = format!("{message}; {}", cure.words(details.installer));
+    }
+    if reason == Some(Reason::EtcdStarting)
+        && let Some(progress) = &details.transfer
+    {
+        message = format!("{message}: {progress}");
+    }
+    let message = match (reason, &details.unreachable) {
+        (Some(Reason::ApiServerSilent), _) => format!("{message} (API server: {})", details.api_server),
+        (Some(Reason::Serving | Reason::DiskStalled | Reason::Defragmenting), _) | (_, None) => message,
+        // A command stays at the end, where it is easy to copy.
+        (_, Some(pods)) if message.contains("kubectl ") => format!("cannot reach {pods}; {message}"),
+        (_, Some(pods)) => format!("{message}; cannot reach {pods}"),
+    };
+    Explanation { reason, message }
+}
+
+/// The quorum to publish, given the one that the local etcd has `seen`.
+pub(super) fn published_quorum(seen: Quorum, finding: Option<&Finding>) -> Quorum {
+    match (finding, seen) {
+        (Some(Finding::DiskStalled), _) => Quorum::Lost,
+        // etcd cannot report its leader while it loads that leader's snapshot.
+        (Some(Finding::Busy(_)), Quorum::Lost) => Quorum::Unknown,
+        (Some(Finding::Busy(_)), _) => seen,
+        // A stuck etcd remembers its last leader, which may be itself.
+        (Some(_), Quorum::Ok) => Quorum::Unknown,
+        _ => seen,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_membership::Seat;
+
+    use super::*;
+
+    fn composed(reason: Reason, message: &str, details: &Details) -> Explanation {
+        let me = Me {
+            seat: Seat(0),
+            name: "db-0".into(),
+            peer_url: String::new(),
+            volume: String::new(),
+        };
+        compose(
+            Explanation {
+                reason: Some(reason),
+                message: message.into(),
+            },
+            details,
+            &me,
+        )
+    }
+
+    #[test]
+    fn a_hung_disk_goes_before_the_password_and_that_before_other_findings() {
+        for (finding, password_problem, reason) in [
+            (None, None, Reason::Serving),
+            (Some(Finding::Stuck), None, Reason::CannotServe),
+            (
+                Some(Finding::Stuck),
+                Some(PasswordProblem::Rejected),
+                Reason::AuthenticationUnsettled,
+            ),
+            (
+                Some(Finding::DiskStalled),
+                Some(PasswordProblem::Rejected),
+                Reason::DiskStalled,
+            ),
+        ] {
+            let details = Details {
+                finding,
+                password_problem,
+                ..Details::default()
+            };
+            assert_eq!(composed(Reason::Serving, "", &details).reason, Some(reason));
+        }
+    }
+
+    #[test]
+    fn a_message_gets_only_the_details_that_explain_its_reason() {
+        let details = Details {
+            transfer: Some("5 MB".into()),
+            api_server: "api:443".into(),
+            unreachable: Some("db-1".into()),
+            ..Details::default()
+        };
+        for (reason, decided, expected) in [
+            (Reason::Serving, "serving", "serving"),
+            (Reason::ApiServerSilent, "waiting", "waiting (API server: api:443)"),
+            (Reason::EtcdStarting, "starting", "starting: 5 MB; cannot reach db-1"),
+            (
+                Reason::NoQuorum,
+                "run kubectl muster",
+                "cannot reach db-1; run kubectl muster",
+            ),
+            (
+                Reason::WaitingForSnapshot,
+                "waiting",
+                "waiting; the restore Job sends it; cannot reach db-1",
+            ),
+        ] {
+            assert_eq!(composed(reason, decided, &details).message, expected);
+        }
+    }
+}
