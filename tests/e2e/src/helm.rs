@@ -32,6 +32,12 @@ impl Helm {
         })
     }
 
+    /// Whether this is Helm 4, which applies objects on the server.
+    pub(crate) async fn applies_server_side(&self) -> Result<bool> {
+        let help = Command::new(&self.program).args(["upgrade", "--help"]).output().await?;
+        Ok(String::from_utf8(help.stdout)?.contains("--server-side"))
+    }
+
     /// Installs or upgrades the release, and waits until it is ready.
     pub(crate) async fn apply(&self, verb: &str, settings: &[&str]) -> Result<()> {
         self.send(verb, &[settings, &["--wait", "--timeout=4m"]].concat()).await

@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
-use crate::scenarios::shared::steps::patch;
+use crate::scenarios::shared::backups;
+use crate::scenarios::shared::steps::{has_event, patch};
 use crate::scenarios::shared::tls::secret;
 use crate::scenarios::shared::users::auth_settled;
 use crate::scenarios::shared::volumes::lose_volume;
@@ -29,6 +30,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "etcd 3.5 becomes 3.6 with authentication on, under writes, and 3→5 in the middle",
         upgrade
     ),
+    scenario!(Hard, "authentication-first", "a new cluster waits for a usable root password, and starts with authentication enabled", from_the_start).every_version(),
 ];
 
 /// A client with a certificate that names no user.
@@ -58,6 +60,34 @@ impl Nobody<'_> {
         tokio::time::timeout(secs(5), work).await.context("no answer")??;
         Ok(())
     }
+}
+
+async fn from_the_start(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").with_tls();
+    backups::secret(cx, "root", &json!({ "key": "x".repeat(88) })).await?;
+    let mut manifest = cluster.manifest(2);
+    manifest["spec"]["auth"] = json!({ "enabled": true, "rootPasswordFrom": { "name": "root", "key": "key" } });
+    cx.kubectl.apply(&manifest).await?;
+    cx.note(
+        cluster
+            .says("Degraded", "does not start without a usable root password", secs(60))
+            .await?,
+    );
+    has_event(cx, "AuthenticationUnsettled").await?;
+    backups::secret(cx, "root", &json!({ "key": "usable" })).await?;
+    // A change to a pod makes the kubelet update its Secrets at once.
+    cx.kubectl.run_line("annotate pods --all e2e/sync=now").await?;
+    cluster.converged(2, secs(180)).await?;
+    auth_settled(&cluster, true).await?;
+    let nobody = Nobody { cx, cluster: &cluster };
+    nobody.write(None).await.err().context("a stranger may write")?;
+    nobody.write(Some(("root", "usable"))).await?;
+    let log = cx.kubectl.run_line("logs demo-0 -c etcd").await?;
+    ensure!(
+        !log.contains("enabled authentication"),
+        "etcd served before authentication was enabled"
+    );
+    Ok(())
 }
 
 async fn authentication(cx: &Ctx) -> Result<()> {

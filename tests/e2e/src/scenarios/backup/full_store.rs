@@ -26,6 +26,13 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         with_chart
     )
     .needs(&[Tool::Helm]),
+    scenario!(
+        Hard,
+        "chart-store-inherited",
+        "a PVC of the advised size goes on taking snapshots after a restore",
+        after_restore
+    )
+    .needs(&[Tool::Helm]),
 ];
 
 const CRON_JOB: &str = "demo-snapshotter";
@@ -72,21 +79,53 @@ async fn with_chart(cx: &Ctx) -> Result<()> {
     run(&cx.cluster("demo").without_tls(), keep).await
 }
 
-async fn run(demo: &Cluster<'_>, keep: impl AsyncFn(u32) -> Result<()>) -> Result<()> {
-    let cx = demo.cx;
+async fn after_restore(cx: &Ctx) -> Result<()> {
+    let helm = Helm::new(cx, "demo", "deploy/etcd-chart").await?;
+    let job = json!({ "schedule": RARELY, "snapshotHistoryLimit": 2 });
+    let saving = json!({ "enabled": true, "pvc": { "existingClaim": "backups" }, "cronjob": job });
+    let saving = format!("--set-json=disasterRecovery={saving}");
+    let values = "--set=fullnameOverride=demo,replicaCount=1";
     cx.kubectl.apply(&volume("1Gi")).await?;
-    keep(48).await?;
+    helm.apply("install", &[values, &saving]).await?;
+    let on_node = fill_small_store(&cx.cluster("demo").without_tls(), "3500k").await?;
+    let inherited = run_schedule(cx, CRON_JOB, "third").await?;
+    helm.run("uninstall", &[]).await?;
+    cx.kubectl
+        .run_line("delete pvc/data-demo-0 configmap/demo-birth")
+        .await?;
+    cx.watch.given_up("demo");
+    helm.apply("install", &[values, &saving, "--set=startFromSnapshot.enabled=true"])
+        .await?;
+    for job in ["fourth", "fifth", "sixth"] {
+        run_schedule(cx, CRON_JOB, job).await?;
+    }
+    on_node(&format!(r#"test -e "$1"/{inherited}.json"#)).await
+}
+
+/// Saves two snapshots of 1 MB, and shrinks their PVC to `size`. Returns a shell on that volume.
+async fn fill_small_store(demo: &Cluster<'_>, size: &str) -> Result<impl AsyncFn(&str) -> Result<()> + use<>> {
+    let cx = demo.cx;
     let mut value = vec![0; 1_000_000];
     rand::fill(&mut value[..]);
     demo.client().await?.put("large", value, None).await?;
     run_schedule(cx, CRON_JOB, "first").await?;
     run_schedule(cx, CRON_JOB, "second").await?;
-
-    cx.step("the PVC becomes a tmpfs of 2.5 MB with the same contents");
+    cx.step(format!("the PVC becomes a tmpfs of {size} with the same contents"));
     let node = "get pods --selector job-name=second --output=jsonpath={.items[0].spec.nodeName}";
     let on_node = volume_shell(cx, "backups", &cx.kubectl.run_line(node).await?).await?;
-    on_node(r#"cd "$1"; mount -t tmpfs -o size=2500k tmpfs "$1"; cp -a . "$1""#).await?;
+    on_node(&format!(
+        r#"cd "$1"; mount -t tmpfs -o size={size} tmpfs "$1"; cp -a . "$1""#
+    ))
+    .await?;
     cx.at_end("the small volume", on_node(r#"umount --lazy "$1""#));
+    Ok(async move |script: &str| on_node(script).await)
+}
+
+async fn run(demo: &Cluster<'_>, keep: impl AsyncFn(u32) -> Result<()>) -> Result<()> {
+    let cx = demo.cx;
+    cx.kubectl.apply(&volume("1Gi")).await?;
+    keep(48).await?;
+    let on_node = fill_small_store(demo, "2500k").await?;
     cx.kubectl
         .run_line(&format!("create job third --from=cronjob/{CRON_JOB}"))
         .await?;

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Variant, scenario};
-use crate::scenarios::shared::backups::fill;
+use crate::scenarios::shared::backups::{fill, named_volume, object, run_schedule};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{
     apply_restore, back_up, condition, confirm_restore, cut_off, delete, delete_with_volumes, discard, has_event,
@@ -55,6 +55,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "a key stays in the manifest until the next disaster: the restore waits and names both snapshots, and its command confirms it",
         left_over
     ),
+    scenario!(Hard, "restore-left-over-elsewhere", "the same with a schedule that saves to another store than the source's", left_over_elsewhere),
 ];
 
 async fn left_over(cx: &Ctx) -> Result<()> {
@@ -78,6 +79,40 @@ async fn left_over(cx: &Ctx) -> Result<()> {
     cx.note(said);
     let source = ready(&demo, 1).await?["restoredFrom"].take();
     ensure!(source["key"] == january["key"], "{source}");
+    demo.check_data("january").await
+}
+
+async fn left_over_elsewhere(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo");
+    demo.create(1).await?;
+    demo.put_data("january").await?;
+    let restore = json!({ "store": store(), "key": back_up(&demo, "january").await?["key"] });
+    discard(&demo).await?;
+    cx.kubectl.apply(&named_volume("own", "1Gi")).await?;
+    let template = json!({ "clusterName": "demo", "store": { "claimName": "own" } });
+    let schedule = object(
+        "EtcdBackupSchedule",
+        "own",
+        json!({ "schedule": "0 0 29 2 *", "template": template }),
+    );
+    apply_restore(&demo, 1, &restore).await?;
+    cx.kubectl.apply(&schedule).await?;
+    ready(&demo, 1).await?;
+    cx.kubectl
+        .run_line("wait cronjob/own --for=create --timeout=60s")
+        .await?;
+    let june = run_schedule(cx, "own", "june").await?;
+
+    cx.kubectl.run_line("delete etcdbackupschedule own").await?;
+    discard(&demo).await?;
+    apply_restore(&demo, 1, &restore).await?;
+    cx.kubectl.apply(&schedule).await?;
+    let said = confirm_restore(&demo).await?;
+    ensure!(said.contains(&june), "{said}");
+    ready(&demo, 1).await?;
+    cx.kubectl
+        .run_line("wait job/demo-compare --for=delete --timeout=60s")
+        .await?;
     demo.check_data("january").await
 }
 

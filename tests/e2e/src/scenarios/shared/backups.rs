@@ -79,8 +79,12 @@ pub(crate) fn object(kind: &str, name: &str, spec: Value) -> Value {
 
 /// The PVC `backups`.
 pub(crate) fn volume(size: &str) -> Value {
+    named_volume("backups", size)
+}
+
+pub(crate) fn named_volume(name: &str, size: &str) -> Value {
     let spec = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": size } } });
-    json!({ "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": { "name": "backups" }, "spec": spec })
+    json!({ "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": { "name": name }, "spec": spec })
 }
 
 /// Applies a Secret with these keys.

@@ -17,6 +17,7 @@ pub(crate) mod sick_member;
 pub(crate) mod sick_rounds;
 pub(crate) mod steady;
 pub(crate) mod steps;
+pub(crate) mod stranger;
 pub(crate) mod tls;
 pub(crate) mod users;
 pub(crate) mod volumes;

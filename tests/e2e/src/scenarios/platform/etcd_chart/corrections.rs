@@ -7,6 +7,7 @@ use tokio::process::Command;
 use super::release::Release;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::scenarios::shared::plugin::Plugin;
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
@@ -142,8 +143,44 @@ pub(super) async fn copied_namespace(cx: &Ctx) -> Result<()> {
     cluster.check_data("before").await
 }
 
+pub(super) async fn lone_ephemeral(cx: &Ctx) -> Result<()> {
+    let mut release = Release::new(cx, &["etcd.persistence.enabled=false"]).await?;
+    release.install_one().await?;
+    release.cluster.put_data("before").await?;
+    let too_much = "etcd.replicaCount=3,etcd.resources.requests.memory=1000Gi";
+    let upgraded = release.helm("upgrade", too_much, false).await;
+    release
+        .was_refused(upgraded, "first change nothing but replicaCount=3")
+        .await?;
+    release.scale(3).await?;
+    release.helm("upgrade", too_much, false).await?;
+    is_pending(&release.cluster, 2).await?;
+    release.helm("upgrade", "", false).await?;
+    release.cluster.converged(3, secs(120)).await?;
+    release.cluster.check_data("before").await
+}
+
+pub(super) async fn other_class(cx: &Ctx) -> Result<()> {
+    let release = Release::new(cx, &[]).await?;
+    release.install().await?;
+    let writer = Writer::start(&release.cluster).await?;
+    insist(
+        &release,
+        "etcd.persistence.storageClass=local-fixed,etcd.persistence.size=512Mi",
+        "move each member to a new PVC",
+    )
+    .await?;
+    let classes = cx
+        .kubectl
+        .run_line("get pvc -o jsonpath={.items[*].spec.storageClassName}")
+        .await?;
+    ensure!(classes.split_whitespace().eq(["local-fixed"; 3]), "{classes}");
+    release.cluster.converged(3, secs(60)).await?;
+    writer.finish(&release.cluster).await.map(drop)
+}
+
 /// Upgrades, expects a refusal with these words, and follows its cure.
-async fn insist(release: &Release<'_>, values: &str, words: &str) -> Result<()> {
+pub(super) async fn insist(release: &Release<'_>, values: &str, words: &str) -> Result<()> {
     let upgraded = release.helm("upgrade", values, false).await;
     release.was_refused(upgraded, words).await?;
     let log = release.cluster.cx.kubectl.run_line("logs job/shop-etcd-check").await?;
@@ -152,11 +189,14 @@ async fn insist(release: &Release<'_>, values: &str, words: &str) -> Result<()> 
 
 /// Runs the commands of a message in a shell, and Helm where the message says so.
 async fn follow(release: &Release<'_>, message: &str, values: &str) -> Result<()> {
+    let plugin = Plugin::new(release.cluster.cx)?;
     for part in message.split('`') {
         if part.starts_with("kubectl ") {
             release.cluster.cx.step(part);
+            // There is no terminal on which the plugin could ask.
             let output = Command::new("sh")
-                .args(["-c", part])
+                .args(["-c", &part.replace("muster replace", "muster replace --yes")])
+                .env("PATH", &plugin.path)
                 .kill_on_drop(true)
                 .output()
                 .await?;
@@ -168,7 +208,7 @@ async fn follow(release: &Release<'_>, message: &str, values: &str) -> Result<()
     Ok(())
 }
 
-async fn rolled_out(cx: &Ctx) -> Result<()> {
+pub(super) async fn rolled_out(cx: &Ctx) -> Result<()> {
     cx.kubectl
         .run_line("rollout status statefulset shop-etcd")
         .await

@@ -1,10 +1,13 @@
 //! The etcd chart as a subchart, with Helm itself and a writer.
 
+mod circumstances;
 mod corrections;
 mod flux;
 mod outages;
 mod password;
+mod password_in_force;
 mod release;
+mod repeated_restores;
 mod snapshots_on_pvc;
 
 use anyhow::{Context as _, Result, ensure};
@@ -53,6 +56,20 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-password", "a password is turned on and changed; an empty store; a snapshot with the old password", password::run).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Hard, "chart-password-lost", "the password is lost with the namespace, and a restore gives root the new one", password::lost).needs(&[Tool::Helm, Tool::Versitygw]).within(600),
     scenario!(Hard, "chart-password-renamed", "a new password in a new Secret is refused until that has the previous one too", password::renamed).needs(&[Tool::Helm, Tool::Versitygw]).within(600),
+    scenario!(Main, "chart-password-first", "a new cluster never answers a client without the password", password_in_force::from_the_start).needs(&[Tool::Helm]).every_version().per_commit(&[Variant::Default]),
+    scenario!(Hard, "chart-password-unusable", "a new cluster waits for a usable password, and an Event says why", password_in_force::unusable_at_first).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-password-open", "an open cluster that gets an unusable password serves and warns, and helm test fails", password_in_force::unusable_later).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-password-kept", "the chart's own Secret stays when existingSecret names it", password_in_force::own_secret).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-password-parent", "a parent changes the password together with the pods, in the same Secret and in a new one", password_in_force::changed_by_parent).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-partition", "a leftover partition does not swallow a password", password_in_force::leftover_partition).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-restore-again", "another cluster's latest snapshot is restored again if it has changed, or if the values say so", repeated_restores::of_another_cluster).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-restore-two-nodes", "the source and the cluster's own store are on different nodes, and then that store is gone", repeated_restores::with_two_stores).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-lone-ephemeral", "the advice for a scale-up with pods that fit nowhere keeps a lone member's data", corrections::lone_ephemeral).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-other-class", "the check's commands move all members to another StorageClass", corrections::other_class).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-forced", "the birth record returns after helm upgrade --force, so a lost volume starts no empty cluster", circumstances::forced).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-scaled", "Helm resizes the cluster twice after kubectl scale, as the guide says", circumstances::scaled).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-mesh", "hooks stay out of a mesh that the members have left", circumstances::mesh).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-full", "a full ephemeral database is not defragmented, and an Event has the cure", circumstances::full).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-flux", "Flux's helm-controller installs, upgrades, remediates a refused upgrade, and uninstalls", flux::run).needs(&[Tool::HelmController]).within(1_200),
     scenario!(
         Hard,
@@ -288,7 +305,7 @@ async fn adopts(cx: &Ctx) -> Result<()> {
     new_pvc_template(&mut release).await
 }
 
-/// The steps of "Grow the volumes" in the guide replace no pod.
+/// The steps of "expand the PVCs" in the guide replace no pod.
 async fn new_pvc_template(release: &mut Release<'_>) -> Result<()> {
     let (cluster, larger) = (release.cluster, "etcd.persistence.size=2Gi");
     let pods = cluster.uids().await?;

@@ -71,7 +71,7 @@ async fn restore(mut release: Release<'_>) -> Result<()> {
 }
 
 /// Creates a Secret as the guide does, and names it in the values.
-async fn with_secret<'a>(mut release: Release<'a>, name: &str, password: &'a str) -> Result<Release<'a>> {
+pub(super) async fn with_secret<'a>(mut release: Release<'a>, name: &str, password: &'a str) -> Result<Release<'a>> {
     secret(release.cluster.cx, name, &json!({ "etcd-root-password": password })).await?;
     release.values.push(format!(
         "etcd.auth.rbac.create=true,etcd.auth.rbac.existingSecret={name}"
@@ -117,7 +117,6 @@ pub(super) async fn renamed(cx: &Ctx) -> Result<()> {
     let mut release = with_secret(release, "root-2", "second-secret").await?;
     for (more, words) in [
         ("", "etcd-root-password-previous"),
-        ("etcd.auth.rbac.existingSecret=absent", "does not exist yet"),
         (
             "etcd.auth.rbac.existingSecret=,etcd.auth.rbac.rootPassword=other",
             "previousRootPassword",
@@ -154,13 +153,13 @@ pub(super) async fn keep_other_secret(release: &mut Release<'_>) -> Result<()> {
     cx.kubectl.run_line(command.context("no command")?).await.map(drop)
 }
 
-async fn needs_password(cx: &Ctx) -> Result<()> {
+pub(super) async fn needs_password(cx: &Ctx) -> Result<()> {
     let read = cx.kubectl.run_line("exec shop-etcd-0 -c etcd -- etcdctl get key").await;
     ensure!(format!("{read:?}").contains("user name is empty"), "{read:?}");
     Ok(())
 }
 
-async fn logs(cx: &Ctx, source: &str, words: &str) -> Result<()> {
+pub(super) async fn logs(cx: &Ctx, source: &str, words: &str) -> Result<()> {
     until(&format!("{words:?} in the log"), secs(240), async || {
         let log = cx.kubectl.run_line(&format!("logs {source}")).await?;
         ensure!(log.contains(words), "{log}");

@@ -72,6 +72,12 @@ impl<'a> Release<'a> {
         self.cluster.converged(3, secs(30)).await
     }
 
+    pub(super) async fn install_one(&mut self) -> Result<Settled> {
+        self.values.push("etcd.replicaCount=1".into());
+        self.helm("install", "", true).await?;
+        self.cluster.converged(1, secs(30)).await
+    }
+
     /// Uninstalls as the guide says. The `--wait` of Helm 4.2 sometimes fails at once, while the StatefulSet is still terminating.
     pub(super) async fn uninstall(&self) -> Result<()> {
         self.cluster.cx.step("helm uninstall");

@@ -62,13 +62,13 @@ async fn reinstall(release: &mut Release<'_>, value: &str) -> Result<()> {
 }
 
 /// Deletes the release and its data, as the guide describes.
-async fn discard(release: &Release<'_>) -> Result<()> {
+pub(super) async fn discard(release: &Release<'_>) -> Result<()> {
     let cx = release.cluster.cx;
     release.uninstall().await?;
     cx.kubectl.run_line("delete jobs --all --cascade=foreground").await?;
     let pvcs = [0, 1, 2].map(|seat| format!("pvc/data-shop-etcd-{seat}")).join(" ");
     cx.kubectl
-        .run_line(&format!("delete {pvcs} configmap/shop-etcd-birth"))
+        .run_line(&format!("delete --ignore-not-found {pvcs} configmap/shop-etcd-birth"))
         .await?;
     cx.watch.given_up("shop-etcd");
     Ok(())

@@ -1,5 +1,6 @@
 //! The drill of the etcd chart. A disaster leaves only the values and the store, and the owner forgets to take a snapshot's name out of
 //! the values. The owner must then log in with a new password and read the newest snapshot's data, or be told how to choose.
+//! A client without a password tries all the while, and must never get an answer.
 
 use std::collections::BTreeSet;
 
@@ -13,6 +14,7 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::helm::Helm;
 use crate::scenarios::shared::backups::{SECRET_KEY, authority, run_schedule, secret};
+use crate::scenarios::shared::stranger::stays_locked_out;
 use crate::wait::{secs, until, until_every};
 
 /// The steps that a round counts as: a change, writes, snapshots, a disaster and a restore.
@@ -71,12 +73,17 @@ pub(super) async fn play(cx: &Ctx, endpoint: &str, seed: u64, steps: usize) -> R
         questions: 0,
     };
     owner.new_secrets().await?;
-    owner.deploy().await?;
-    owner.judge().await?;
     let rounds = steps.div_ceil(ROUND);
-    for round in 0..rounds {
-        owner.round().await.with_context(|| format!("round {round}"))?;
-    }
+    let cluster = owner.cluster;
+    stays_locked_out(&cluster, async {
+        owner.deploy().await?;
+        owner.judge().await?;
+        for round in 0..rounds {
+            owner.round().await.with_context(|| format!("round {round}"))?;
+        }
+        Ok(())
+    })
+    .await?;
     owner.lose_everything().await?;
     Ok(format!(
         "{rounds} disasters, {} of which asked for a choice",
