@@ -34,9 +34,7 @@ impl SeatPod {
 
     /// When etcd must have stopped, if the pod is deleted.
     pub(crate) fn grace_ends(&self) -> Option<Timestamp> {
-        self.deleted_at()
-            .and(self.metadata.deletion_timestamp.as_ref())
-            .map(|time| time.0)
+        self.metadata.deletion_timestamp.as_ref().map(|time| time.0)
     }
 
     /// When the pod was last ready, created or deleted; `None` while it is ready. A deletion may be its repair.

@@ -1,6 +1,7 @@
 //! The invariants that can be checked on a decision and its input alone, mainly 4, 6 and 7.
 
-use muster_membership::{Action, ArchiveReason, Decision, StartPlan};
+use muster_membership::quorum::quorum;
+use muster_membership::{Action, ArchiveReason, Decision, StartPlan, Turn};
 
 use crate::etcd;
 use crate::intern::Pools;
@@ -15,6 +16,27 @@ pub fn broken(view: &View, pools: &Pools, decision: &Decision) -> Option<String>
         .or_else(|| rises_while_it_ends(view, decision))
         .or_else(|| stands_still(view, pools, decision))
         .or_else(|| stops_halfway(view, pools, decision))
+        .or_else(|| stops_out_of_turn(view, pools, decision))
+}
+
+/// Invariant 3: while its grace period lasts, a deleted voter of three or more decides to stop only if the others are a quorum.
+fn stops_out_of_turn(view: &View, pools: &Pools, decision: &Decision) -> Option<String> {
+    let is_decided = |turn| matches!(turn, Some(Turn::Taken(_) | Turn::Skipped(_)));
+    let stops = is_decided(decision.memory.turn) || decision.actions.contains(&Action::ReleaseHook { left: false });
+    let decides_now = stops && !is_decided(pools.memories.get(view.memory).turn);
+    let me = view.local.filter(|me| !me.learner && me.leader.is_some())?;
+    let wanted = usize::from(view.api.filter(|api| !api.deleting)?.wanted);
+    let voters: Vec<_> = pools
+        .configs
+        .get(view.local_list)
+        .iter()
+        .filter(|entry| !entry.learner)
+        .collect();
+    let must_wait = view.has_time(pools) && view.seat < wanted && wanted >= 3 && voters.len() >= 3;
+    let stays = |id: Id| healthy(view, id) && view.others[id.seat()].is_some_and(|other| !is_decided(other.turn));
+    let staying = voters.iter().filter(|entry| stays(entry.id)).count();
+    let costs_quorum = staying + 1 == quorum(voters.len());
+    (decides_now && must_wait && costs_quorum).then(|| format!("quorum: {} stops out of turn", me.id))
 }
 
 /// Invariant 3: an etcd that was stopped in order to leave is either removed or restarted.

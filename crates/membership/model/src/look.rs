@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use muster_membership::{Action, Decision, Memory, Observed, OrderState};
+use muster_membership::{Action, Decision, Memory, Observed, OrderState, Turn};
 
 use crate::bugs::Bug;
 use crate::decision_invariants;
@@ -41,7 +41,9 @@ pub fn look(view: View, looks: &mut Looks, pools: &mut Pools, bug: Option<Bug>) 
     let mut asked = BTreeSet::new();
     let looked = loop {
         let decision = decide(bug, &observed, &memory);
-        let looks_on = decision.phase.is_none();
+        // Anything may happen between the claim of a turn and the second reading.
+        let claims_turn = decision.memory.turn == Some(Turn::Claimed(NOW));
+        let looks_on = decision.phase.is_none() && !claims_turn;
         if looks_on && decision.needs.is_subset(&asked) {
             break Looked {
                 why: "(looks)".into(),
@@ -52,7 +54,7 @@ pub fn look(view: View, looks: &mut Looks, pools: &mut Pools, bug: Option<Bug>) 
             };
         }
         // Like the real agent, decide again after a wait, once the reads that it requested are done.
-        let goes_on = decision.actions.is_empty() && !decision.needs.is_subset(&asked);
+        let goes_on = !claims_turn && decision.actions.is_empty() && !decision.needs.is_subset(&asked);
         if !looks_on && !goes_on {
             break Looked {
                 broken: decision_invariants::broken(&view, pools, &decision),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use muster_membership::{LearnerWatch, Line, MemberId, Memory, OrderWatch, Time};
+use muster_membership::{LearnerWatch, Line, MemberId, Memory, OrderWatch, Time, Turn};
 
 /// The moment of every decision.
 pub const NOW: Time = Time(1 << 40);
@@ -16,6 +16,11 @@ pub(crate) const LONG_AGO: Time = Time(1);
 pub fn without_time(memory: &Memory) -> Memory {
     Memory {
         wait: None,
+        turn: match memory.turn {
+            // The reads of the next look follow the claim.
+            Some(Turn::Claimed(_)) => Some(Turn::Claimed(LONG_AGO)),
+            turn => turn,
+        },
         draining_since: None,
         pruned: true,
         prune_attempts: None,
@@ -47,6 +52,11 @@ pub fn long_after(memory: &Memory) -> Memory {
     Memory {
         leaving_since: age(&memory.leaving_since),
         hook_since: age(&memory.hook_since),
+        turn: match memory.turn {
+            Some(Turn::Taken(_)) => Some(Turn::Taken(LONG_AGO)),
+            Some(Turn::Skipped(_)) => Some(Turn::Skipped(LONG_AGO)),
+            turn => turn,
+        },
         formed_as_of: age(&memory.formed_as_of),
         unwanted_since: notes(&memory.unwanted_since),
         ready_since: notes(&memory.ready_since),

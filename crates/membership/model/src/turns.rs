@@ -264,10 +264,11 @@ impl World {
                 let decision = self.decision(seat, slices_lag);
                 let is_successor = |other: &usize| decision.actions == [Action::MoveLeader { to: member(1, *other) }];
                 next.leader = self.seats().find(is_successor).unwrap_or(self.leader);
-                (
-                    pod,
-                    Some(self.outcome(pod, &decision)).filter(|decided| *decided != pod),
-                )
+                match self.outcome(pod, &decision) {
+                    // A leaving member announces nothing, so a deletion within this moment is like a failure during the change.
+                    left @ (Pod::Leaves | Pod::Removed) => (left, None),
+                    decided => (pod, (decided != pod).then_some(decided)),
+                }
             }
         };
         if matches!(

@@ -11,7 +11,7 @@ use muster_membership::{
 use crate::etcd;
 use crate::intern::Pools;
 use crate::state::{ApiRead, Config, Id, Order, Places, Pod, Record, SEATS, State};
-use crate::time::NOW;
+use crate::time::{LONG_AGO, NOW};
 
 /// A member's response to Status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -31,6 +31,8 @@ pub(crate) struct Other {
     /// True if its agent cannot reach the API server.
     pub(crate) cut_off: bool,
     pub(crate) several: bool,
+    /// Its place among the pods that stop in turn.
+    pub(crate) turn: Option<core::Turn>,
 }
 
 /// Everything that one decision depends on.
@@ -38,6 +40,7 @@ pub(crate) struct Other {
 pub struct View {
     pub(crate) seat: usize,
     pub(crate) hook_waits: bool,
+    pub(crate) is_deleted: bool,
     pub(crate) running: bool,
     pub(crate) first_start: bool,
     pub(crate) removal_refused: bool,
@@ -102,11 +105,13 @@ impl View {
                 has_data: reached.then_some(seat.wal.is_some() || seat.join.is_some()),
                 cut_off: !s.api_answers(j),
                 several: seat.several,
+                turn: pools.memories.get(seat.memory).turn,
             });
         }
         Self {
             seat: i,
             hook_waits: me.hook_waits(),
+            is_deleted: me.pod == Pod::Ending,
             running: me.running,
             first_start: me.first_start,
             removal_refused: me.removal_refused,
@@ -192,8 +197,7 @@ impl View {
             lacks_etcdutl: false,
             lacks_password: false,
             record_emptied: false,
-            // Turns have a model of their own.
-            deletion: None,
+            deletion: self.deletion(pools),
             defragmentation: None,
             links: BTreeMap::new(),
             election_slack: std::time::Duration::ZERO,
@@ -211,6 +215,18 @@ impl View {
             drained: true,
             token: token(self.claims + 1),
         }
+    }
+
+    /// Whether the pod is deleted, and its grace period has not run out with the other timeouts.
+    pub(crate) fn has_time(&self, pools: &Pools) -> bool {
+        self.is_deleted && pools.memories.get(self.memory).hook_since != Some(LONG_AGO)
+    }
+
+    fn deletion(&self, pools: &Pools) -> Option<core::Deletion> {
+        self.is_deleted.then(|| core::Deletion {
+            grace_ends: if self.has_time(pools) { Time(u64::MAX) } else { NOW },
+            absences: BTreeMap::new(),
+        })
     }
 
     /// Adds the result of one read.
@@ -327,7 +343,11 @@ impl View {
                     foreign_revision: None,
                     uptime_seconds: None,
                     slow_disk: false,
-                    stop: core::Stop::Unplanned,
+                    stop: match other.turn {
+                        None => core::Stop::Unplanned,
+                        Some(core::Turn::Awaited) => core::Stop::AwaitsTurn,
+                        Some(_) => core::Stop::Imminent,
+                    },
                     busy: false,
                     learner_places: match self.places {
                         // Seat 0 runs etcd 3.5, which has one slot whatever its agent reports.

@@ -6,6 +6,7 @@ mod blinded;
 mod memory;
 mod orders;
 mod peers;
+mod turns;
 
 use std::collections::BTreeMap;
 
@@ -230,7 +231,7 @@ fn bytes(words: usize) -> impl Strategy<Value = Vec<u8>> {
 
 /// Any observations of one agent.
 pub(crate) fn observed() -> impl Strategy<Value = Observed> {
-    bytes(64).prop_map(|bytes| decode_observed(&bytes))
+    bytes(72).prop_map(|bytes| decode_observed(&bytes))
 }
 
 fn me(seat: u32) -> Me {
@@ -297,7 +298,6 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         peers: c.reading(|c| c.peers(seat, leader)),
         retires: c.rarely(4),
         database: u64::from(c.up_to(9)) << 27,
-        deletion: None,
         lacks_password: bytes.last().is_some_and(|byte| byte % 8 == 6),
         record_emptied: bytes.last().is_some_and(|byte| byte % 8 == 5),
         lacks_etcdutl: bytes.last().is_some_and(|byte| byte % 8 == 7),
@@ -305,7 +305,9 @@ fn decode_observed(bytes: &[u8]) -> Observed {
     };
     defects(c, &mut o);
     c.order(&mut o);
+    c.stopping(&mut o);
     match bytes[0] % 16 {
+        3 => c.seeking_turn(&mut o),
         4 => leaving(c, &mut o),
         9 => c.healing(&mut o),
         12 => recovering(c, &mut o),

@@ -69,12 +69,12 @@ proptest! {
         }
     }
 
-    /// A pod is removed from its Services only if it is terminating or its member is leaving.
+    /// A pod is removed from its Services only if it is terminating, or its member is leaving or being defragmented.
     #[test]
-    fn only_a_terminating_or_leaving_seat_drains_its_clients(o in observed(), m in arbitrary::memory()) {
+    fn only_a_seat_that_is_about_to_stop_drains_its_clients(o in observed(), m in arbitrary::memory()) {
         let decision = decide(&o, &m, NOW);
         let unwanted = matches!(o.workload.fresh(NOW), Some(Workload::Wants(n)) if n.0 > 0 && !n.wants(o.me.seat));
-        prop_assert!(!decision.drains || o.hook_waits || unwanted, "{decision:#?}");
+        prop_assert!(!decision.drains || o.hook_waits || unwanted || o.defragmentation.is_some(), "{decision:#?}");
     }
 
     #[test]
@@ -235,6 +235,11 @@ fn the_generated_observations_reach_every_action() {
             (Some(Reason::ReplacementOrdered), _) if matches!(decision.actions[..], [Action::Remove { .. }, ..]) => {
                 "remove by order"
             }
+            (Some(Reason::PodEnding), _)
+                if decision.memory.turn == Some(Turn::Taken(NOW)) && m.turn != decision.memory.turn =>
+            {
+                "take a turn"
+            }
             _ => continue,
         };
         *seen.entry(of_order).or_default() += 1;
@@ -242,7 +247,7 @@ fn the_generated_observations_reach_every_action() {
     println!("{seen:#?}");
     let names = rules::NAMES
         .iter()
-        .chain(&["held by an order", "answer: removed", "remove by order"]);
+        .chain(&["held by an order", "answer: removed", "remove by order", "take a turn"]);
     let missing: Vec<_> = names.filter(|name| !seen.contains_key(*name)).collect();
     assert!(missing.is_empty(), "never decided: {missing:?}; decided: {seen:?}");
 }

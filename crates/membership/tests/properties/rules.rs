@@ -35,6 +35,7 @@ pub(crate) fn check(o: &Observed, m: &Memory, decision: &Decision) -> Result<(),
         seen.action(action, before)
             .map_err(|why| format!("{}: {why}", name(action)))?;
     }
+    seen.takes_its_turn(decision)?;
     seen.keeps_to_the_order(decision)
 }
 

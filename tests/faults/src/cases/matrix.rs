@@ -244,6 +244,7 @@ pub(crate) const QUICK: &[&str] = &[
     "crash-elect.kill-agent",
     "hook-removed.cut-api",
     "target-removed.stale-volume",
+    "turn-awaited.kill-agent",
     "resume-ask.cut-peers",
     "resume-start.stale-dns",
     "rejoin-archived.kill-both",

@@ -97,6 +97,8 @@ pub(crate) const STEPS: &[Step] = &[
     step("target-remove", Story::Target, Seam::Request("MemberRemove", Asked), "the seat is about to remove itself"),
     step("target-removed", Story::Target, Seam::Request("MemberRemove", Done), "the seat is removed, the reply on its way"),
     step("target-tombstone", Story::Target, Seam::Line("recorded the removal"), "the tombstone is on the volume"),
+    step("turn-awaited", Story::Turn, Seam::Line("its member serves until"), "the pod waits for the other deleted one"),
+    step("turn-taken", Story::Turn, Seam::Request("MoveLeader", Asked), "the other pod is back, and leadership is about to be handed on"),
     step("resume-ask", Story::Resume, Seam::ToOther("Range", Asked), "a peer is asked whether the seat is still a member"),
     step("resume-start", Story::Resume, Seam::Door, "etcd is about to start from its data"),
     step("resume-serve", Story::Resume, Seam::ToOwn("Status", Done), "etcd answers for the first time"),

@@ -50,6 +50,8 @@ pub(crate) enum Story {
     Target,
     /// Seat 2's pod is replaced by one on the same volume.
     Resume,
+    /// The pods of seats 1 and 2 are deleted together. Seat 2 leads, so it stops last.
+    Turn,
     /// Seat 2 is wanted again, and has the volume of its removed member.
     Rejoin,
     /// Seat 2 was scaled away and its hook never ran: the leader's agent, of seat 0, tidies up.
@@ -98,7 +100,7 @@ impl Story {
             Self::Found | Self::Restore | Self::MoveIn | Self::Hook | Self::Assist | Self::Target | Self::Tidy => 2,
             Self::Join | Self::Recover | Self::Replace | Self::Resume | Self::Rejoin | Self::Large => 3,
             Self::NextKind(..) | Self::Move(..) | Self::Heal | Self::Return | Self::Rollback | Self::Crash => 3,
-            Self::Steady(..) => 3,
+            Self::Steady(..) | Self::Turn => 3,
             Self::Grow | Self::Promote | Self::Evict | Self::Republish => 4,
         }
     }
@@ -123,7 +125,7 @@ impl Story {
     /// The seat that leads before.
     pub(crate) fn leader_before(self) -> u32 {
         match self {
-            Self::Hook | Self::Assist | Self::Crash => 2,
+            Self::Hook | Self::Assist | Self::Crash | Self::Turn => 2,
             Self::Steady(leader, _) => leader,
             _ => 0,
         }
@@ -232,6 +234,11 @@ impl Story {
                     .etcd_process()
                     .context("no etcd runs")?
                     .signal(Signal::KILL);
+                Ok(())
+            }
+            Self::Turn => {
+                cluster.delete(cluster.pod(1)?);
+                cluster.delete(cluster.pod(2)?);
                 Ok(())
             }
             Self::Target => cluster.shrink(2),

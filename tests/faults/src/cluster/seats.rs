@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, Result, ensure};
 use futures::future::join_all;
+use k8s_openapi::jiff::Timestamp;
 use muster_api::protocol::birth::{BirthRecord, key, transport_text};
 use muster_api::protocol::transport::Transport;
 use muster_api::protocol::workload::Shrink;
@@ -183,7 +184,7 @@ impl Cluster {
         let entry = PodEntry {
             uid: pod.uid.clone(),
             address: pod.address,
-            terminating: false,
+            deleted_at: None,
             ready: pod.ready.clone(),
         };
         self.names.publish(&Self::host(seat), pod.address);
@@ -238,7 +239,7 @@ impl Cluster {
             return;
         }
         if let Some(entry) = self.objects.pods.borrow_mut().get_mut(&pod.spec.seat) {
-            entry.terminating = true;
+            entry.deleted_at = Some(Timestamp::now());
         }
         let this = self.clone();
         tokio::task::spawn_local(async move {

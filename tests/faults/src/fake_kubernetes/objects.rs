@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
 
+use k8s_openapi::jiff::Timestamp;
 use muster_api::crd::leader_change::LeaderChange;
 use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_api::crd::slow_disk::SlowDiskPolicy;
@@ -19,6 +20,7 @@ use muster_api::protocol::workload::{
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
+use super::pod::GRACE;
 use super::{CLUSTER, NAMESPACE};
 
 /// The StatefulSet's and the EtcdCluster's UIDs.
@@ -30,8 +32,7 @@ const CLUSTER_UID: &str = "cluster-uid";
 pub(crate) struct PodEntry {
     pub(crate) uid: String,
     pub(crate) address: Ipv4Addr,
-    /// True if it is being deleted.
-    pub(crate) terminating: bool,
+    pub(crate) deleted_at: Option<Timestamp>,
     /// True if its readiness probe succeeds.
     pub(crate) ready: Rc<Cell<bool>>,
 }
@@ -200,7 +201,8 @@ impl Objects {
             "apiVersion": "v1", "kind": "Pod",
             "metadata": {
                 "name": name, "namespace": NAMESPACE, "uid": pod.uid,
-                "deletionTimestamp": pod.terminating.then_some("2026-01-01T00:00:00Z"),
+                "deletionTimestamp": pod.deleted_at.map(|at| format!("{:.0}", at + GRACE)),
+                "deletionGracePeriodSeconds": pod.deleted_at.map(|_| GRACE.as_secs()),
                 "ownerReferences": [{
                     "apiVersion": "apps/v1", "kind": "StatefulSet",
                     "name": CLUSTER, "uid": SET_UID, "controller": true,
@@ -220,7 +222,7 @@ impl Objects {
                 json!({
                     "addresses": [pod.address.to_string()], "hostname": name,
                     // The peer Service publishes pods that are not ready.
-                    "conditions": { "ready": true, "serving": pod.ready.get(), "terminating": pod.terminating },
+                    "conditions": { "ready": true, "serving": pod.ready.get(), "terminating": pod.deleted_at.is_some() },
                     "targetRef": { "kind": "Pod", "name": name, "namespace": NAMESPACE, "uid": pod.uid },
                 })
             })

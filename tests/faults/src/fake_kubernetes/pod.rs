@@ -25,7 +25,7 @@ use crate::stage::{apart, door};
 use crate::wait::secs;
 
 /// The time that a hook and etcd's end may take; Muster asks for 120 s.
-const GRACE: Duration = secs(60);
+pub(super) const GRACE: Duration = secs(60);
 
 /// The programs that pods run, copied inside.
 #[derive(Debug, Clone)]

@@ -155,6 +155,39 @@ fn a_leader_that_miscounts_is_replaced_during_a_scaling() {
     assert!(model.workarounds.contains(&discriminant(&replace)));
 }
 
+/// Applies moves to a cluster at rest, and leaves it this many faults.
+fn after(model: &mut Model, moves: &[Move], faults: u8) -> State {
+    let seats = model.settings.seats.try_into().unwrap();
+    let start = State {
+        faults: 9,
+        scalings: 9,
+        ..model.at_rest(seats)
+    };
+    let end = moves
+        .iter()
+        .fold(start, |state, next| model.apply(&state, *next).unwrap().state);
+    State {
+        faults,
+        scalings: 0,
+        ..end
+    }
+}
+
+#[test]
+fn two_deleted_pods_take_turns_beside_any_fault() {
+    let mut model = Model::new(Settings { seats: 3, ..SETTINGS });
+    let start = after(&mut model, &[Move::Evict(0), Move::Evict(1)], 1);
+    check_starts(&mut model, &[start], 4);
+}
+
+#[test]
+fn two_deleted_pods_take_turns_beside_a_scale_down() {
+    let mut model = Model::new(Settings { seats: 4, ..SETTINGS });
+    let moves = [Move::Scale(3), Move::Shrink(3)].map(|scaling| [scaling, Move::Evict(0), Move::Evict(1)]);
+    let starts = moves.map(|moves| after(&mut model, &moves, 0));
+    check_starts(&mut model, &starts, 1);
+}
+
 #[test]
 fn five_seats_converge_in_random_walks() {
     let five = Settings {

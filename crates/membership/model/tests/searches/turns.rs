@@ -35,6 +35,7 @@ fn a_defragmentation_keeps_the_quorum_beside_deletions_and_a_scale_down() {
         World::serving(3, 2, 1, None).defragmenting(2, false),
         World::serving(3, 0, 1, None).defragmenting(3, true),
         World::serving(4, 0, 1, None).defragmenting(2, true),
+        World::serving(4, 2, 0, None).defragmenting(1, true),
         World::serving(5, 2, 0, None).defragmenting(1, false),
     ] {
         let states = search(world).unwrap_or_else(|way| panic!("{way}"));

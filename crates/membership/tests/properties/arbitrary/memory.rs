@@ -48,11 +48,11 @@ pub(crate) fn memory() -> impl Strategy<Value = Memory> {
         Memory {
             leaving_since: c.rarely(6).then(|| c.since()),
             switch: None,
-            turn: None,
+            turn: c.turn(),
             draining_since: None,
             ended_to_leave: c.rarely(6),
             ended_for_successor: c.rarely(2),
-            hook_since: c.rarely(6).then(|| c.since()),
+            hook_since: c.rarely(3).then(|| c.since()),
             pruned: c.rarely(2),
             formed_as_of: (!c.rarely(4)).then(|| c.since()),
             record_unknown_since: c.rarely(2).then(|| c.since()),

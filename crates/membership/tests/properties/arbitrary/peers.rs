@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use muster_membership::{AgentReport, EtcdStatus, LEARNER_PLACES, MemberId, Peer, Reading, Seat, Stop};
+use muster_membership::{AgentReport, EtcdStatus, LEARNER_PLACES, MemberId, Peer, Reading, Seat};
 
 use super::Choices;
 
@@ -35,8 +35,8 @@ impl Choices<'_> {
             foreign_revision: Some(0),
             uptime_seconds: Some(self.up_to(4).into()),
             slow_disk: self.rarely(4),
-            stop: Stop::Unplanned,
-            busy: false,
+            stop: self.stop(),
+            busy: self.rarely(6),
             learner_places: if self.rarely(2) { LEARNER_PLACES } else { 1 },
             beyond_3_5: !self.rarely(4),
             downgrades: self.rarely(8),

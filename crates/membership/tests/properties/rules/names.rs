@@ -3,7 +3,7 @@
 use muster_membership::*;
 
 /// Every kind of action.
-pub(crate) const NAMES: [&str; 30] = [
+pub(crate) const NAMES: [&str; 31] = [
     "AddLearner",
     "Archive corrupt",
     "Archive leftovers",
@@ -28,6 +28,7 @@ pub(crate) const NAMES: [&str; 30] = [
     "ReplaceLeader",
     "RepublishBirth",
     "RestartLearner",
+    "RestartWithoutClients",
     "ReturnClaim",
     "Start existing",
     "Start new",

@@ -2,7 +2,7 @@
 
 use muster_membership::*;
 
-use super::{Seen, ensure};
+use super::{Seen, ensure, fresh};
 use crate::properties::arbitrary::NOW;
 
 impl Seen<'_> {
@@ -14,6 +14,34 @@ impl Seen<'_> {
         ensure(o.local.seen.is_none(), "it has responded")?;
         ensure(o.launcher == Launcher::Running, "it does not run")?;
         ensure(o.disk.wal.is_some() && !o.container_ends, "it would not resume")
+    }
+
+    /// Invariant 3: a turn is taken only on a reading that follows its claim, and shows a quorum of others that do not stop.
+    pub(super) fn takes_its_turn(&self, decision: &Decision) -> Result<(), String> {
+        let is_taken = matches!(decision.memory.turn, Some(Turn::Taken(_)));
+        ensure(
+            is_taken || !decision.actions.contains(&Action::RestartWithoutClients),
+            "it restarts out of turn",
+        )?;
+        if !is_taken || decision.memory.turn == self.m.turn {
+            return Ok(());
+        }
+        let Some(Turn::Claimed(claimed_at)) = self.m.turn else {
+            return Err("the turn was not claimed".into());
+        };
+        let is_second_reading = self.o.peers.seen.as_ref().is_some_and(|(at, _)| *at > claimed_at);
+        ensure(is_second_reading, "the other seats were not read after the claim")?;
+        let peers = fresh(&self.o.peers).ok_or("the other seats are unknown")?;
+        let list = self.o.local_list.as_ref().ok_or("the members are unknown")?;
+        let wanted = self.wanted().ok_or("who is wanted is not known")?;
+        let stops = |seat: Seat| {
+            let report = peers.get(&seat).and_then(|peer| fresh(&peer.agent));
+            seat == self.o.me.seat || (seat.0 < wanted && report.is_some_and(|report| report.stop == Stop::Imminent))
+        };
+        let staying = list
+            .voters()
+            .filter(|(id, voter)| self.answers(**id, list.cluster) && !voter.seat.is_some_and(stops));
+        ensure(2 * staying.count() > list.voters().count(), "the turn costs the quorum")
     }
 
     pub(super) fn restart_without_clients(&self) -> Result<(), String> {

@@ -12,7 +12,7 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::helm::Helm;
 use crate::injector::Injector;
-use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenario::{Scenario, Tool, Variant, scenario};
 use crate::scenarios::shared::joint_deletion::{ROWS, play};
 use crate::scenarios::shared::replace::replace;
 use crate::wait::{secs, until};
@@ -24,7 +24,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "all pods of an ephemeral cluster are deleted: they stop in turn, so the data survives",
         ephemeral
     )
-    .also_plain(),
+    .also_plain()
+    .per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "turns-chart",
