@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use muster_api::HexId;
 
-use crate::etcd::Figures;
+use crate::etcd::EndpointStatus;
 
 /// Raised when a database has reached its quota.
 pub(crate) const NOSPACE: &str = "NOSPACE";
@@ -32,14 +32,14 @@ impl RaisedAlarm {
 }
 
 /// The distinct alarms that the members report.
-pub(crate) fn raised(members: &[&Figures]) -> BTreeSet<RaisedAlarm> {
+pub(crate) fn raised(members: &[&EndpointStatus]) -> BTreeSet<RaisedAlarm> {
     let errors = members.iter().flat_map(|figures| &figures.errors);
     errors.filter_map(|error| RaisedAlarm::parse(error)).collect()
 }
 
 /// The members that the responding members report as corrupt. Returns `None` if it is unclear whose data is correct: an
 /// alarm names no member, or the named members are not outnumbered by the other voters.
-pub(crate) fn corrupt(members: &[&Figures]) -> Option<BTreeSet<HexId>> {
+pub(crate) fn corrupt(members: &[&EndpointStatus]) -> Option<BTreeSet<HexId>> {
     let alarms = raised(members).into_iter().filter(|alarm| alarm.kind == CORRUPT);
     let named: BTreeSet<_> = alarms.map(|alarm| alarm.member).collect();
     let others = members.iter().filter(|figures| !figures.learner);

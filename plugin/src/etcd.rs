@@ -18,7 +18,7 @@ const TIMEOUT: &str = "--command-timeout=4s";
 /// A member's response to `etcdctl endpoint status`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Figures {
+pub(crate) struct EndpointStatus {
     #[serde(rename = "memberID")]
     pub(crate) member_id: HexId,
     /// The leader that this member knows, or 0.
@@ -40,7 +40,7 @@ pub(crate) struct Figures {
     pub(crate) errors: Vec<String>,
 }
 
-impl Figures {
+impl EndpointStatus {
     /// Whether the member is the leader.
     pub(crate) fn leads(&self) -> bool {
         self.leader == self.member_id
@@ -76,10 +76,10 @@ struct AnswerHeader {
     member_id: u64,
 }
 
-fn figures_of(answer: &[u8]) -> Result<Figures> {
+fn figures_of(answer: &[u8]) -> Result<EndpointStatus> {
     let answers: Vec<EndpointAnswer> = serde_json::from_slice(answer).context("cannot parse the output of etcdctl")?;
     let status = answers.into_iter().next().context("etcdctl returned no status")?.status;
-    Ok(Figures {
+    Ok(EndpointStatus {
         member_id: HexId(status.header.member_id),
         leader: HexId(status.leader),
         learner: status.is_learner,
@@ -98,7 +98,7 @@ fn figures_of(answer: &[u8]) -> Result<Figures> {
 ///
 /// # Errors
 /// The member does not respond in time, or its response cannot be parsed.
-pub(crate) async fn figures(kubernetes: &ApiAccess, pod: &str) -> Result<Figures> {
+pub(crate) async fn figures(kubernetes: &ApiAccess, pod: &str) -> Result<EndpointStatus> {
     let question = ["endpoint", "status", "--write-out=json", TIMEOUT];
     figures_of(&etcdctl(kubernetes, pod, &question, ANSWER).await?)
 }
@@ -107,7 +107,7 @@ pub(crate) async fn figures(kubernetes: &ApiAccess, pod: &str) -> Result<Figures
 pub(crate) async fn all_figures<'a>(
     kubernetes: &ApiAccess,
     pods: impl IntoIterator<Item = &'a str>,
-) -> Vec<(String, Result<Figures>)> {
+) -> Vec<(String, Result<EndpointStatus>)> {
     let ask = async |pod: &'a str| (pod.to_owned(), figures(kubernetes, pod).await);
     join_all(pods.into_iter().map(ask)).await
 }

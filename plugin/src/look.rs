@@ -16,7 +16,7 @@ use crate::objects::{ClusterObject, PodsBySeat, belongs, has_etcd, pods, statefu
 use crate::release::any_cluster;
 use crate::view::cluster::ClusterLine;
 use crate::view::detail::ClusterDetail;
-use crate::view::seat::{Asked, seats};
+use crate::view::seat::{LiveReadings, seats};
 
 /// The current state of one cluster.
 pub(crate) struct ClusterLook {
@@ -49,7 +49,7 @@ pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLo
     let figures = figures
         .into_iter()
         .map(|(pod, answer)| (pod, answer.map_err(|error| format!("{error:#}"))));
-    let asked = Asked {
+    let asked = LiveReadings {
         zones,
         figures: figures.collect(),
     };

@@ -26,13 +26,13 @@ const LAUNCHED: &[&str] = &[LAUNCHER, ETCDCTL];
 const DIRECT: &[&str] = &[ETCDCTL];
 
 /// A command's output and the kubelet's exit status. The status is `None` if the connection broke.
-struct Outcome {
+struct ExecResult {
     output: Vec<u8>,
     complaints: String,
     status: Option<Status>,
 }
 
-impl Outcome {
+impl ExecResult {
     /// Whether the launcher did not start etcdctl, because the launcher could not run or does not know the subcommand.
     fn is_refusal(&self) -> bool {
         match exit_code(self.status.clone()) {
@@ -91,14 +91,14 @@ pub(crate) async fn defragment_without_clients(kubernetes: &ApiAccess, pod: &str
     }
 }
 
-async fn run(pods: &Api<Pod>, pod: &str, command: &[&str]) -> Result<Outcome> {
+async fn run(pods: &Api<Pod>, pod: &str, command: &[&str]) -> Result<ExecResult> {
     let streams = AttachParams::default().container(ETCD).max_stdout_buf_size(BUFFER);
     let process = pods.exec(pod, command.iter().copied(), &streams).await;
     let mut process = process.map_err(|error| anyhow!("cannot run {ETCDCTL} in {pod}: {}", said(&error)))?;
     let status = process.take_status().context("the exec stream has no status channel")?;
     let (output, complaints, status) = tokio::join!(read(process.stdout()), read(process.stderr()), status);
     let complaints = String::from_utf8_lossy(&complaints).into_owned();
-    Ok(Outcome {
+    Ok(ExecResult {
         output,
         complaints,
         status,
@@ -169,7 +169,7 @@ mod tests {
     #[test]
     fn etcdctl_is_started_directly_only_if_the_launcher_has_not_started_it() {
         let refuses = |status: Option<serde_json::Value>, complaints: &str| {
-            let outcome = Outcome {
+            let outcome = ExecResult {
                 output: vec![],
                 complaints: complaints.into(),
                 status: status.map(|status| serde_json::from_value(status).unwrap()),

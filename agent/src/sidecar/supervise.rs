@@ -83,11 +83,11 @@ fn spawn(args: &[OsString]) -> io::Result<Pid> {
 
 /// Waits for the worker to exit, and forwards a shutdown request to it as SIGTERM.
 fn wait_for_worker(worker: Pid, signals: &Signals) -> io::Result<Ended> {
-    let mut told = false;
+    let mut is_signaled = false;
     loop {
-        if signals.end() && !told {
+        if signals.end() && !is_signaled {
             child::kill(worker, SIGTERM);
-            told = true;
+            is_signaled = true;
         }
         if let Some(ended) = child::reap(Some(worker)) {
             return Ok(ended);

@@ -1,15 +1,14 @@
-//! The reasons: one word, from this table alone, for each thing that is told of a cluster.
+//! The table of all reasons in conditions, Events, `status.seats` and metrics.
 //!
-//! A sentence is for people and may change; its reason is for machines, and is part of the
-//! interface. Conditions, Events, `status.seats` and metrics all take their words from here, and
-//! the list in `docs/reference/conditions-and-reasons.md` is made from here. The crate has no dependency, so that the membership
-//! core, which knows no Kubernetes, and the API types, which know nothing else, share it.
+//! A message is for people and may change. Its reason is for programs, and is part of the interface. The list in
+//! `docs/reference/conditions-and-reasons.md` is generated from this table. The crate has no dependencies, so that both the
+//! membership core and the API types can use it.
 
 use std::fmt;
 
 pub mod cure;
 
-/// A place where a reason is told.
+/// A place where a reason appears.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Place {
     /// `status.seats[].reason`, an agent's `/status`, and its metric.
@@ -28,7 +27,7 @@ pub enum Place {
 
 macro_rules! reasons {
     ($( $name:ident: $($place:ident)+, $meaning:literal; )+) => {
-        /// The cause of something that is told, in one word of low cardinality.
+        /// The machine-readable cause of a condition, an Event or the state of a seat.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Reason {
             $( #[doc = $meaning] $name, )+
@@ -44,7 +43,7 @@ macro_rules! reasons {
                 match self { $( Self::$name => stringify!($name), )+ }
             }
 
-            /// The places that tell it.
+            /// The places where it appears.
             #[must_use]
             pub fn places(self) -> &'static [Place] {
                 match self { $( Self::$name => &[ $( Place::$place, )+ ], )+ }

@@ -31,7 +31,7 @@ use super::observe::{ObservedCluster, observe};
 use super::plan::{plan, requeue};
 use super::state::{ControllerState, Timers};
 use super::status::health::HealthInput;
-use super::status::{Outcome, report_unreadable};
+use super::status::{ReconcileOutcome, report_unreadable};
 use super::steady::is_steady;
 use crate::k8s::error::{ReconcileError, named};
 use crate::pki::CertificateState;
@@ -122,7 +122,7 @@ async fn follow_spec(state: &ControllerState, observed: &ObservedCluster) -> Res
     let resolved = match existing.resolve(&observed.cluster, None) {
         Ok(resolved) => resolved,
         Err(invalid) => {
-            stop::with_outcome(context, observed, Outcome::invalid(&invalid)).await?;
+            stop::with_outcome(context, observed, ReconcileOutcome::invalid(&invalid)).await?;
             return Ok(Next::default());
         }
     };
@@ -191,7 +191,7 @@ async fn converge(
     };
     if desired.spec.paused {
         let health = HealthInput::new(desired, observed, published, &plan, observed.set.as_ref());
-        stop::with_outcome(context, observed, Outcome::Paused(health)).await?;
+        stop::with_outcome(context, observed, ReconcileOutcome::Paused(health)).await?;
         return Ok(settled());
     }
     let revert_delay = state.timers(cluster, |timers| timers.revert_delay(Instant::now()));

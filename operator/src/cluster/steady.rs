@@ -25,7 +25,7 @@ use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::plan::size::SizePlan;
 use crate::cluster::plan::{Plan, plan, rollback};
 use crate::cluster::status::health::HealthInput;
-use crate::cluster::status::{Outcome, is_current, render, render_unreadable};
+use crate::cluster::status::{ReconcileOutcome, is_current, render, render_unreadable};
 use crate::k8s::{decode, managed_fields};
 use crate::pki::CertificateState;
 
@@ -61,10 +61,10 @@ pub(crate) fn is_steady(
     }
     let published = observed.published();
     let existing = ExistingData::of(&observed, &published);
-    let told = |outcome: &Outcome<'_>| is_current(&observed.cluster, &render(&observed, outcome, &Time(now)));
+    let told = |outcome: &ReconcileOutcome<'_>| is_current(&observed.cluster, &render(&observed, outcome, &Time(now)));
     let resolved = match existing.resolve(&observed.cluster, None) {
         Ok(resolved) => resolved,
-        Err(invalid) => return told(&Outcome::invalid(&invalid)),
+        Err(invalid) => return told(&ReconcileOutcome::invalid(&invalid)),
     };
     if certificates::check_is_due(&resolved.spec, observed.set.as_ref(), now) {
         return false;
@@ -86,7 +86,7 @@ pub(crate) fn is_steady(
     };
     if desired.spec.paused {
         let health = HealthInput::new(&desired, &observed, &published, &plan, observed.set.as_ref());
-        return while_unready(&observed, plan.size.size, now).is_none() && told(&Outcome::Paused(health));
+        return while_unready(&observed, plan.size.size, now).is_none() && told(&ReconcileOutcome::Paused(health));
     }
     let owners = observed.cluster.metadata.managed_fields.as_deref().unwrap_or_default();
     if while_unready(&observed, plan.size.size, now).is_some()
@@ -101,7 +101,7 @@ pub(crate) fn is_steady(
         return false;
     };
     let health = HealthInput::new(&desired, &observed, &published, &plan, Some(applied.set()));
-    told(&Outcome::Applied(&applied, health))
+    told(&ReconcileOutcome::Applied(&applied, health))
 }
 
 /// Whether the plan has no writes other than those in `Prepared`.

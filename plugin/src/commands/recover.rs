@@ -193,7 +193,7 @@ fn most_complete(survivors: &[Survivor]) -> Option<&Survivor> {
 /// # Errors
 /// There is such a seat, so the cluster has a quorum, and `force` is not set.
 fn serving(shown: &ClusterDetail, is_release: bool, force: bool) -> Result<Vec<String>> {
-    let follows = |figures: &crate::etcd::Figures| figures.leader != HexId(0);
+    let follows = |figures: &crate::etcd::EndpointStatus| figures.leader != HexId(0);
     let seats = shown
         .seats
         .iter()
@@ -224,8 +224,8 @@ async fn survivors(kubernetes: &ApiAccess, look: &ClusterLook) -> Vec<Survivor> 
 
 /// The seats that have a running pod and may have a member's data, but whose Raft log position is unknown.
 fn silent(look: &ClusterLook, survivors: &[Survivor]) -> Vec<String> {
-    let told = look.cluster.status.iter().flat_map(|status| &status.seats);
-    let with_data: Vec<_> = told
+    let reported = look.cluster.status.iter().flat_map(|status| &status.seats);
+    let with_data: Vec<_> = reported
         .filter(|seat| seat.member_id.is_some() || seat.phase == SeatPhase::Unknown)
         .collect();
     let runs = look

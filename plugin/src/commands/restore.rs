@@ -133,7 +133,7 @@ impl Write for SnapshotUpload {
 
 /// Waits until the first member is ready for a snapshot.
 async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
-    let mut told = false;
+    let mut reported = false;
     loop {
         let status = cluster(kubernetes, name).await?.status.unwrap_or_default();
         ensure!(
@@ -153,7 +153,7 @@ async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
                 seat.why
             );
         }
-        if !std::mem::replace(&mut told, true) {
+        if !std::mem::replace(&mut reported, true) {
             tell(&format!(
                 "Waiting until {name}-0 is ready for the snapshot. If this takes long, run {}",
                 kubernetes.kubectl.muster(&format!("why {name}"))

@@ -16,7 +16,7 @@ use muster_api::Names;
 use self::file::SnapshotFile;
 use self::progress::TransferProgress;
 use crate::alarm::corrupt;
-use crate::etcd::{Figures, all_figures};
+use crate::etcd::{EndpointStatus, all_figures};
 use crate::forward;
 use crate::kubectl::Kubectl;
 use crate::kubernetes::ApiAccess;
@@ -71,7 +71,7 @@ pub(super) async fn source(kubernetes: &ApiAccess, names: &Names) -> Result<Pod>
 }
 
 /// Chooses a member whose data is not corrupt. A follower is preferred, to keep load off the leader.
-fn choose(names: &Names, answers: Vec<(String, Result<Figures>)>, kubectl: &Kubectl) -> Result<String> {
+fn choose(names: &Names, answers: Vec<(String, Result<EndpointStatus>)>, kubectl: &Kubectl) -> Result<String> {
     let members: Vec<_> = answers.iter().flat_map(|(_, answer)| answer).collect();
     let corrupt = corrupt(&members).with_context(|| {
         format!(
@@ -134,7 +134,7 @@ mod tests {
                 let errors = errors.iter().map(|&error| error.to_owned()).collect();
                 (
                     format!("db-{seat}"),
-                    Ok(Figures {
+                    Ok(EndpointStatus {
                         errors,
                         ..figures(seat, 1)
                     }),

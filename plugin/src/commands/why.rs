@@ -53,22 +53,22 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &WhyArguments) -> Res
     let seats = look.detail.seats.iter();
     let seats = seats.filter(|seat| wanted.as_ref().is_none_or(|wanted| seat.name == *wanted));
     let seats = join_all(seats.map(|seat| state(kubernetes, seat, &look.detail.seats))).await;
-    let mut told = match wanted {
+    let mut reported = match wanted {
         Some(_) => vec![],
         None => of_cluster(&look.detail),
     };
-    told.extend(
+    reported.extend(
         seats
             .into_iter()
             .filter(|seat| wanted.is_some() || !is_settled(&seat.reason)),
     );
-    if let Some(text) = for_programs(arguments.output, &told)? {
+    if let Some(text) = for_programs(arguments.output, &reported)? {
         return print(&text);
     }
     if let Some(missing) = restore::missing(kubernetes, &look).await {
-        missing.report(&mut told, &look.detail.cluster, &look.kubectl);
+        missing.report(&mut reported, &look.detail.cluster, &look.kubectl);
     }
-    print(&explain(&look.detail, &told, &look.kubectl, Timestamp::now()))
+    print(&explain(&look.detail, &reported, &look.kubectl, Timestamp::now()))
 }
 
 /// Resolves an ordinal or a pod name to the name of a seat.

@@ -139,7 +139,8 @@ fn seat_table(seats: &[SeatLine], wide: bool) -> String {
         let or_none = |value: Option<String>| value.unwrap_or_else(|| "-".into());
         // Show "-" for a pod that was not queried, and "?" for one that did not respond.
         let missing = if seat.unanswered.is_some() { UNKNOWN } else { "-" };
-        let figure = |of: &dyn Fn(&crate::etcd::Figures) -> String| seat.etcd.as_ref().map_or(missing.into(), of);
+        let figure =
+            |of: &dyn Fn(&crate::etcd::EndpointStatus) -> String| seat.etcd.as_ref().map_or(missing.into(), of);
         let mut cells = vec![
             seat.name.clone(),
             paint(if seat.pod == "Ready" { GOOD } else { WARN }, &seat.pod),

@@ -9,7 +9,7 @@ use muster_api::crd::status::{MemberStatus, Quorum, Role, SeatPhase, SeatStatus}
 use muster_api::{HexId, Names, Reason};
 use serde::Serialize;
 
-use crate::etcd::Figures;
+use crate::etcd::EndpointStatus;
 use crate::objects::{ClusterObject, PodsBySeat, is_ready, state};
 
 /// The reasons of a seat whose disk hangs or fails.
@@ -39,7 +39,7 @@ pub(crate) struct SeatLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) told_at: Option<Timestamp>,
     /// The member's status. `None` if it did not respond. A leader that has been superseded counts as none.
-    pub(crate) etcd: Option<Figures>,
+    pub(crate) etcd: Option<EndpointStatus>,
     /// Why the member's status is missing.
     pub(crate) unanswered: Option<String>,
     /// How many Raft entries the member is behind the most advanced member.
@@ -92,26 +92,30 @@ impl SeatLine {
 
 /// The data that is not in a cluster's own objects: zones by node, and member statuses by pod.
 #[derive(Debug, Default)]
-pub(crate) struct Asked {
+pub(crate) struct LiveReadings {
     pub(crate) zones: BTreeMap<String, String>,
-    pub(crate) figures: BTreeMap<String, Result<Figures, String>>,
+    pub(crate) figures: BTreeMap<String, Result<EndpointStatus, String>>,
 }
 
 /// The seats of a cluster: the wanted ones, and any others that still exist.
-pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, asked: &Asked) -> Vec<SeatLine> {
+pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, asked: &LiveReadings) -> Vec<SeatLine> {
     let status = cluster.status.clone().unwrap_or_default();
     let wanted = 0..u32::try_from(cluster.spec.size).unwrap_or_default();
-    let told = status.seats.iter().filter_map(|seat| names.seat_of_pod(&seat.name));
+    let reported = status.seats.iter().filter_map(|seat| names.seat_of_pod(&seat.name));
     let listed = status
         .members
         .iter()
         .filter_map(|member| names.seat_of_peer_url(&member.peer_url));
-    let numbers: BTreeSet<_> = wanted.chain(pods.keys().copied()).chain(told).chain(listed).collect();
+    let numbers: BTreeSet<_> = wanted
+        .chain(pods.keys().copied())
+        .chain(reported)
+        .chain(listed)
+        .collect();
     let answers = asked.figures.values().flatten();
     let newest = answers.map(|figures| figures.raft_index).max().unwrap_or_default();
     let fault = |name: &str| {
-        let told = status.seats.iter().find(|seat| seat.name == name)?;
-        disk_fault(pods.get(&names.seat_of_pod(name)?)?, told)
+        let reported = status.seats.iter().find(|seat| seat.name == name)?;
+        disk_fault(pods.get(&names.seat_of_pod(name)?)?, reported)
     };
     // A member that is stuck remembers its last leader, and no election corrects that while most disks hang.
     let witnesses = asked
@@ -124,14 +128,14 @@ pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, a
     let leader = witnesses.max_by_key(|it| it.raft_term).map(|it| it.leader);
     let lines = numbers.into_iter().map(|number| {
         let name = names.pod(number);
-        let told = status.seats.iter().find(|seat| seat.name == name);
+        let reported = status.seats.iter().find(|seat| seat.name == name);
         let mut members = status.members.iter();
         let member = members.find(|member| names.seat_of_peer_url(&member.peer_url) == Some(number));
-        let told_at = last_told(cluster, &names.agent_manager(number));
+        let told_at = last_reported(cluster, &names.agent_manager(number));
         SeatLine {
             told_at: told_at.filter(|_| !pods.get(&number).is_some_and(is_ready)),
             pvc: cluster.spec.storage.ephemeral.is_none().then(|| names.claim(number)),
-            ..line(name, pods.get(&number), told, member, asked, newest, leader)
+            ..line(name, pods.get(&number), reported, member, asked, newest, leader)
         }
     });
     let mut lines: Vec<SeatLine> = lines.collect();
@@ -142,15 +146,15 @@ pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, a
     lines
 }
 
-fn disk_fault(pod: &Pod, told: &SeatStatus) -> Option<Reason> {
-    let is_own = told.pod_uid.is_none() || told.pod_uid == pod.metadata.uid;
+fn disk_fault(pod: &Pod, reported: &SeatStatus) -> Option<Reason> {
+    let is_own = reported.pod_uid.is_none() || reported.pod_uid == pod.metadata.uid;
     DISK_FAULTS
         .into_iter()
-        .find(|fault| is_own && fault.name() == told.reason)
+        .find(|fault| is_own && fault.name() == reported.reason)
 }
 
 /// When an agent last changed its part of the status.
-fn last_told(cluster: &ClusterObject, manager: &str) -> Option<Timestamp> {
+fn last_reported(cluster: &ClusterObject, manager: &str) -> Option<Timestamp> {
     let entries = cluster.metadata.managed_fields.iter().flatten();
     let own = entries.filter(|entry| entry.manager.as_deref() == Some(manager));
     own.filter_map(|entry| Some(entry.time.as_ref()?.0)).max()
@@ -159,20 +163,20 @@ fn last_told(cluster: &ClusterObject, manager: &str) -> Option<Timestamp> {
 fn line(
     name: String,
     pod: Option<&Pod>,
-    told: Option<&SeatStatus>,
+    reported: Option<&SeatStatus>,
     member: Option<&MemberStatus>,
-    asked: &Asked,
+    asked: &LiveReadings,
     newest: u64,
     leader: Option<HexId>,
 ) -> SeatLine {
     let answer = asked.figures.get(&name);
     let etcd = answer.and_then(|answer| answer.as_ref().ok());
-    let etcd = etcd.map(|figures| Figures {
+    let etcd = etcd.map(|figures| EndpointStatus {
         leader: leader.filter(|it| *it == figures.leader).unwrap_or(HexId(0)),
         ..figures.clone()
     });
     let etcd = etcd.as_ref();
-    let reports_quorum = told.is_some_and(|told| told.quorum == Quorum::Ok);
+    let reports_quorum = reported.is_some_and(|reported| reported.quorum == Quorum::Ok);
     let node = pod.and_then(|pod| pod.spec.as_ref()?.node_name.clone());
     let role = match (etcd, member.map(|member| member.role)) {
         (Some(figures), _) if figures.learner => Some("Learner"),
@@ -188,19 +192,23 @@ fn line(
         member_id: etcd
             .map(|figures| figures.member_id)
             .or_else(|| member.map(|member| member.id))
-            .or_else(|| told?.member_id),
+            .or_else(|| reported?.member_id),
         role,
         version: etcd
             .map(|figures| figures.version.clone())
-            .or_else(|| told?.version.clone()),
-        agent_version: told.and_then(|told| told.agent_version.clone()),
-        phase: told.map(|told| told.phase).unwrap_or_default().name().to_owned(),
-        reason: told.map(|told| told.reason.clone()).unwrap_or_default(),
-        why: told.map(|told| told.why.clone()).unwrap_or_default(),
+            .or_else(|| reported?.version.clone()),
+        agent_version: reported.and_then(|reported| reported.agent_version.clone()),
+        phase: reported
+            .map(|reported| reported.phase)
+            .unwrap_or_default()
+            .name()
+            .to_owned(),
+        reason: reported.map(|reported| reported.reason.clone()).unwrap_or_default(),
+        why: reported.map(|reported| reported.why.clone()).unwrap_or_default(),
         told_at: None,
         lag: etcd.map(|figures| newest.saturating_sub(figures.raft_applied_index)),
-        slow_fsync_milliseconds: told.and_then(|told| told.slow_fsync_milliseconds),
-        disk_fault: pod.zip(told).and_then(|(pod, told)| disk_fault(pod, told)),
+        slow_fsync_milliseconds: reported.and_then(|reported| reported.slow_fsync_milliseconds),
+        disk_fault: pod.zip(reported).and_then(|(pod, reported)| disk_fault(pod, reported)),
         serves: pod.is_some_and(is_ready) && etcd.map_or(reports_quorum, |figures| figures.leader != HexId(0)),
         pvc: None,
         etcd: etcd.cloned(),

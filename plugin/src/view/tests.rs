@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 
 use super::cluster::ClusterLine;
 use super::detail::ClusterDetail;
-use super::seat::{Asked, seats};
+use super::seat::{LiveReadings, seats};
 use super::wait::Waiting;
-use crate::etcd::Figures;
+use crate::etcd::EndpointStatus;
 use crate::objects::{ClusterObject, PodsBySeat};
 
 /// The current time in all tests: 2026-01-02T00:00:00Z.
@@ -21,13 +21,13 @@ pub(crate) const NOW: Timestamp = Timestamp::constant(1_767_312_000, 0);
 pub(crate) struct Example {
     pub(crate) cluster: ClusterObject,
     pub(crate) pods: PodsBySeat,
-    pub(crate) asked: Asked,
+    pub(crate) asked: LiveReadings,
 }
 
 impl Example {
     /// Lets a seat's member name this leader and term.
     pub(crate) fn following(mut self, seat: u32, leader: u64, raft_term: u64) -> Self {
-        let answer = Figures {
+        let answer = EndpointStatus {
             leader: HexId(leader),
             raft_term,
             ..figures(seat, 1_200)
@@ -125,8 +125,8 @@ fn pod(seat: u32, ready: bool) -> (u32, Pod) {
 }
 
 /// The status of a member whose leader is seat 1.
-pub(crate) fn figures(seat: u32, applied: u64) -> Figures {
-    Figures {
+pub(crate) fn figures(seat: u32, applied: u64) -> EndpointStatus {
+    EndpointStatus {
         member_id: HexId(u64::from(0xa0 + seat)),
         leader: HexId(0xa1),
         learner: false,
@@ -147,7 +147,7 @@ pub(crate) fn healthy() -> Example {
     Example {
         cluster: cluster(),
         pods: [0, 1, 2].map(|seat| pod(seat, true)).into(),
-        asked: Asked {
+        asked: LiveReadings {
             zones: BTreeMap::from([("node-0".into(), "a".into()), ("node-1".into(), "b".into())]),
             figures: figures.into(),
         },
@@ -172,7 +172,7 @@ pub(crate) fn troubled() -> Example {
     Example {
         cluster: degraded(),
         pods: [pod(0, false), pod(1, true)].into(),
-        asked: Asked {
+        asked: LiveReadings {
             zones: BTreeMap::new(),
             figures: [("db-0".to_owned(), silent), ("db-1".to_owned(), Ok(figures(1, 1_100)))].into(),
         },
@@ -218,7 +218,7 @@ pub(crate) fn restoring(pending: bool) -> Example {
     Example {
         cluster,
         pods: PodsBySeat::new(),
-        asked: Asked::default(),
+        asked: LiveReadings::default(),
     }
 }
 

@@ -35,12 +35,12 @@ pub(crate) struct Remedy {
 
 /// The conditions that report a problem or work in progress, the most severe first.
 pub(crate) fn of_cluster(shown: &ClusterDetail) -> Vec<Waiting> {
-    let mut told: Vec<_> = shown
+    let mut reported: Vec<_> = shown
         .conditions
         .iter()
         .filter(|it| is_complaint(it) || (it.type_ == RECONCILING && holds(it)))
         .collect();
-    told.sort_by_key(|condition| {
+    reported.sort_by_key(|condition| {
         TROUBLES
             .iter()
             .position(|kind| *kind == condition.type_)
@@ -48,8 +48,8 @@ pub(crate) fn of_cluster(shown: &ClusterDetail) -> Vec<Waiting> {
     });
     // Stalled and Degraded often have the same message.
     let mut said = BTreeSet::new();
-    told.retain(|condition| said.insert((&condition.reason, &condition.message)));
-    let waits = told.into_iter().map(|condition| Waiting {
+    reported.retain(|condition| said.insert((&condition.reason, &condition.message)));
+    let waits = reported.into_iter().map(|condition| Waiting {
         subject: shown.cluster.name.clone(),
         state: condition.type_.clone(),
         reason: condition.reason.clone(),

@@ -34,7 +34,7 @@ use super::maintenance::wal_upgrade::ALL;
 use super::maintenance::{Maintenance, PasswordProblem};
 use super::member::LocalMember;
 use super::metrics::AgentMetrics;
-use super::sickness::Outcome;
+use super::sickness::SicknessReport;
 use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::EventLog;
 use crate::kubernetes::{EventWriter, LeaderView, Publisher};
@@ -66,7 +66,7 @@ pub(crate) struct Reporter {
     /// The number of voters in the member list that was read last.
     voters: usize,
     transfer: DatabaseTransfer,
-    sickness: watch::Receiver<Outcome>,
+    sickness: watch::Receiver<SicknessReport>,
 }
 
 impl Reporter {
@@ -76,7 +76,7 @@ impl Reporter {
         publisher: Publisher,
         events: EventWriter,
         report: watch::Sender<Option<StatusReport>>,
-        sickness: watch::Receiver<Outcome>,
+        sickness: watch::Receiver<SicknessReport>,
     ) -> Self {
         tokio::spawn(stalled::report(
             ctx.me(),

@@ -8,12 +8,12 @@ use tokio::sync::watch;
 
 use super::compose::{Details, Explanation, compose};
 use crate::kubernetes::Publisher;
-use crate::sidecar::sickness::Outcome;
+use crate::sidecar::sickness::SicknessReport;
 
 /// Amends the last reports whenever the disk is found to hang. The loop replaces them when it runs again.
 pub(super) async fn report(
     me: Me,
-    mut sickness: watch::Receiver<Outcome>,
+    mut sickness: watch::Receiver<SicknessReport>,
     publisher: Publisher,
     report: watch::Sender<Option<StatusReport>>,
 ) {

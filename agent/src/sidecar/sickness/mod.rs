@@ -50,7 +50,7 @@ struct Role {
 
 /// What the seat reports about the rule.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Outcome {
+pub(crate) struct SicknessReport {
     pub(crate) finding: Option<Finding>,
     pub(crate) restarted_at: Option<Time>,
 }
@@ -62,7 +62,7 @@ pub(crate) struct Sickness {
     role: watch::Sender<Role>,
     signs: watch::Sender<Signs>,
     inquiry: watch::Sender<Inquiry>,
-    outcome: watch::Sender<Outcome>,
+    outcome: watch::Sender<SicknessReport>,
 }
 
 impl Sickness {
@@ -110,7 +110,7 @@ impl Sickness {
     }
 
     /// What to report, as it changes.
-    pub(crate) fn outcome(&self) -> watch::Receiver<Outcome> {
+    pub(crate) fn outcome(&self) -> watch::Receiver<SicknessReport> {
         self.outcome.subscribe()
     }
 
@@ -151,7 +151,7 @@ impl Sickness {
             }
             send_change(&self.inquiry, verdict.inquiry);
             let (finding, restarted_at) = (verdict.finding, history.restarted_at());
-            send_change(&self.outcome, Outcome { finding, restarted_at });
+            send_change(&self.outcome, SicknessReport { finding, restarted_at });
             let is_busy = signs.has_started && signs.unserved_since.is_some();
             tokio::time::sleep(if is_busy { BUSY_INTERVAL } else { IDLE_INTERVAL }).await;
         }

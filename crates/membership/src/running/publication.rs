@@ -91,11 +91,11 @@ impl Published {
         let name = list.members.get(&leader).map(|member| member.name.as_str());
         let published = |list: &MemberList| {
             let members = list.members.iter();
-            let told = members.map(|(id, member)| {
+            let reported = members.map(|(id, member)| {
                 let url = member.peer_urls.first().cloned();
                 (*id, member.name.clone(), url, member.learner)
             });
-            (list.cluster, told.collect::<Vec<_>>())
+            (list.cluster, reported.collect::<Vec<_>>())
         };
         self.leader.as_deref() == name && self.list.as_ref().map(published) == Some(published(list))
     }

@@ -48,17 +48,15 @@ impl Finding {
                 Reason::CannotServe,
                 "etcd completes no linearizable read; it is not known whether the other voters serve".into(),
             ),
-            (Self::Alone { has_leader }, Some(Reason::Serving | Reason::NoQuorum)) => (
-                Reason::CannotServe,
-                format!(
-                    "this member cannot serve, but a quorum of the other voters does: {}",
-                    match has_leader {
-                        true => "etcd is stuck or overloaded; check its log, its CPU and its disk",
-                        false =>
-                            "it has no connection to their leader, and returns when it has one; check the network between the pods",
-                    }
-                ),
-            ),
+            (Self::Alone { has_leader }, Some(Reason::Serving | Reason::NoQuorum)) => {
+                let cause = if *has_leader {
+                    "etcd is stuck or overloaded; check its log, its CPU and its disk"
+                } else {
+                    "it has no connection to their leader, and returns when it has one; check the network between the pods"
+                };
+                let why = format!("this member cannot serve, but a quorum of the other voters does: {cause}");
+                (Reason::CannotServe, why)
+            }
             _ => return None,
         })
     }
@@ -88,11 +86,12 @@ fn of_work(work: Work, decided: Reason) -> Option<(Reason, String)> {
 }
 
 pub(super) fn of_disk(signs: &Signs, now: Time) -> Option<Finding> {
-    let suffers = signs.has_started
+    let clients_wait = signs.has_started
         && signs
             .unserved_since
             .is_some_and(|since| now.since(since) >= TIME_TO_WITHDRAW);
-    let limit = if suffers && signs.disk.copy_bytes.is_none() {
+    let is_copying = signs.disk.copy_bytes.is_some();
+    let limit = if clients_wait && !is_copying {
         TIME_TO_WITHDRAW
     } else {
         TIME_TO_STALL
@@ -116,10 +115,10 @@ pub(super) fn of_member(incident: &Incident, signs: &Signs, now: Time) -> Option
     let proof = signs
         .proof
         .and_then(|proof| incident.proof(signs, proof.lifetime(incident.since), now));
-    match proof {
-        Some(_) => (stuck_for >= TIME_TO_WITHDRAW).then_some(Finding::Alone {
-            has_leader: signs.leaderless_since.is_none(),
-        }),
-        None => (signs.has_started && stuck_for >= ELECTION_TIME + signs.election_slack).then_some(Finding::Stuck),
+    if proof.is_some() {
+        let has_leader = signs.leaderless_since.is_none();
+        return (stuck_for >= TIME_TO_WITHDRAW).then_some(Finding::Alone { has_leader });
     }
+    let outlasts_election = stuck_for >= ELECTION_TIME + signs.election_slack;
+    (signs.has_started && outlasts_election).then_some(Finding::Stuck)
 }

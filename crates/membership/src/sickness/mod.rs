@@ -104,10 +104,12 @@ impl History {
         let known = known.filter(|incident| incident.since == since);
         let mut incident = known.unwrap_or_else(|| Incident::new(since));
         incident.note(signs, now);
-        if signs.can_be_outvoted(now) && now.since(incident.stuck_since) >= TIME_TO_SUSPECT {
+        let is_suspect = now.since(incident.stuck_since) >= TIME_TO_SUSPECT;
+        if is_suspect && signs.can_be_outvoted(now) {
             let backs_off = self.restarted.is_some_and(|(at, pause)| now.since(at) < pause);
             verdict.inquiry = Inquiry::Occasional;
-            if signs.may_restart && signs.has_started && incident.is_curable() && !backs_off {
+            let restart_may_help = signs.has_started && incident.is_curable();
+            if restart_may_help && signs.may_restart && !backs_off {
                 verdict.inquiry = Inquiry::Urgent;
                 verdict.step = verdict.step.or_else(|| incident.step(signs, now));
             }

@@ -32,27 +32,30 @@ pub enum Others {
 /// The highest term decides who leads. That leader counts even if it is out of reach, because it has confirmed each read.
 #[must_use]
 pub fn others(sick: Identity, witnesses: &[Witness]) -> Option<Others> {
-    let of_cluster = witnesses.iter().filter(|it| {
-        let identity = it.raft.status.identity;
-        identity.cluster == sick.cluster && it.list.cluster == sick.cluster && identity != sick
-    });
-    let newest = of_cluster
-        .clone()
-        .max_by_key(|it| (it.raft.term, it.raft.status.applied))?;
+    let is_other_member = |witness: &&Witness| {
+        let identity = witness.raft.status.identity;
+        identity.cluster == sick.cluster && witness.list.cluster == sick.cluster && identity != sick
+    };
+    let members = || witnesses.iter().filter(is_other_member);
+    let newest = members().max_by_key(|witness| (witness.raft.term, witness.raft.status.applied))?;
     let leader = newest.raft.status.leader?;
-    let followers = of_cluster.filter(|it| it.raft.term == newest.raft.term && it.raft.status.leader == Some(leader));
-    let serving: BTreeSet<MemberId> = followers
-        .map(|it| it.raft.status.identity.member)
-        .chain([leader])
+    let follows_leader =
+        |witness: &&Witness| witness.raft.term == newest.raft.term && witness.raft.status.leader == Some(leader);
+    let mut serving: BTreeSet<MemberId> = members()
+        .filter(follows_leader)
+        .map(|witness| witness.raft.status.identity.member)
         .collect();
-    let voters = || newest.list.voters().map(|(id, _)| id);
-    let count = voters()
-        .filter(|id| **id != sick.member && serving.contains(id))
-        .count();
-    (count >= quorum(voters().count())).then_some(match leader == sick.member {
-        true => Others::Follow {
+    serving.insert(leader);
+    serving.remove(&sick.member);
+
+    let serving_voters = newest.list.voters().filter(|(id, _)| serving.contains(id)).count();
+    if serving_voters < quorum(newest.list.voters().count()) {
+        None
+    } else if leader == sick.member {
+        Some(Others::Follow {
             successor: newest.raft.status.identity.member,
-        },
-        false => Others::Serve,
-    })
+        })
+    } else {
+        Some(Others::Serve)
+    }
 }

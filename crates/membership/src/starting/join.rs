@@ -29,10 +29,16 @@ use crate::{advice, quorum, recovery};
 /// No seat joins before the birth record says `formed`. The founder marks its volume as having had a WAL before it
 /// writes that, so until then it can safely bootstrap again from scratch.
 pub(crate) fn join(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memory, now: Time) -> Draft {
-    either(into(observed, cluster, formed, memory, now))
+    either(next_step(observed, cluster, formed, memory, now))
 }
 
-fn into(observed: &Observed, cluster: ClusterId, formed: bool, memory: &mut Memory, now: Time) -> Result<Draft, Draft> {
+fn next_step(
+    observed: &Observed,
+    cluster: ClusterId,
+    formed: bool,
+    memory: &mut Memory,
+    now: Time,
+) -> Result<Draft, Draft> {
     let list = Need::List(Some(cluster));
     let all = [Need::Birth, Need::Workload, Need::Peers, list];
     let wanted = observed.wanted_here(

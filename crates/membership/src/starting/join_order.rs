@@ -165,9 +165,9 @@ fn reports<'a>(observed: &'a Observed, list: &MemberList, now: Time) -> Vec<&'a 
 pub(crate) fn slots_of_members(observed: &Observed, list: &MemberList, now: Time) -> Option<u32> {
     let known = reports(observed, list, now).into_iter();
     // The maximum, because an agent of report format 1 started its etcd with one slot, whatever the others have.
-    let told = known.map(|report| report.learner_places).max();
+    let reported = known.map(|report| report.learner_places).max();
     // External members have no agent to ask. They have one slot unless they were configured with more.
-    told.or(observed.is_migrating().then_some(1))
+    reported.or(observed.is_migrating().then_some(1))
 }
 
 fn slots(known: &[&AgentReport], database: u64) -> Option<Slots> {

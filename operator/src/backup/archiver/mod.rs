@@ -48,7 +48,7 @@ const REFUSALS: [Reason; 3] = [Reason::RefusedByKubernetes, Reason::ForeignObjec
 
 /// The state of a schedule's archiver.
 #[derive(Debug, Default)]
-pub(super) struct Outcome {
+pub(super) struct ArchiverState {
     /// `Archiving`; none without `spec.continuous`.
     pub(super) condition: Option<Condition>,
     /// The next reconciliation, if no watch would trigger it.
@@ -60,7 +60,10 @@ pub(super) struct Outcome {
 ///
 /// # Errors
 /// A request failed for another cause.
-pub(super) async fn reconcile(context: &Context, schedule: &EtcdBackupSchedule) -> Result<Outcome, ReconcileError> {
+pub(super) async fn reconcile(
+    context: &Context,
+    schedule: &EtcdBackupSchedule,
+) -> Result<ArchiverState, ReconcileError> {
     let namespace = schedule.namespace().unwrap_or_default();
     let archiver = Archiver {
         context,
@@ -72,7 +75,7 @@ pub(super) async fn reconcile(context: &Context, schedule: &EtcdBackupSchedule) 
     };
     let result = match &schedule.spec.continuous {
         Some(settings) => archiver.run(settings).await,
-        None => archiver.remove().await.map(|()| Outcome::default()),
+        None => archiver.remove().await.map(|()| ArchiverState::default()),
     };
     let is_expected = schedule.spec.continuous.is_some() || condition::stored(schedule).is_some();
     match result {
@@ -99,7 +102,7 @@ struct Archiver<'a> {
 }
 
 impl Archiver<'_> {
-    async fn run(&self, settings: &continuous::Continuous) -> Result<Outcome, ReconcileError> {
+    async fn run(&self, settings: &continuous::Continuous) -> Result<ArchiverState, ReconcileError> {
         let found = self.find().await?;
         let found = found.as_ref();
         if found.is_some_and(|found| !self.owns(found)) {
@@ -122,7 +125,7 @@ impl Archiver<'_> {
                 let message = format!("The archiver starts once EtcdCluster {cluster} has bootstrapped.");
                 let stopped = self.stop(found, Reason::ClusterNotRunning, message).await?;
                 Ok(match access.is_refused {
-                    true => Outcome {
+                    true => ArchiverState {
                         poll: Next::refused(),
                         ..stopped
                     },
@@ -133,7 +136,7 @@ impl Archiver<'_> {
         }
     }
 
-    async fn apply(&self, access: &Access, settings: &continuous::Continuous) -> Result<Outcome, ReconcileError> {
+    async fn apply(&self, access: &Access, settings: &continuous::Continuous) -> Result<ArchiverState, ReconcileError> {
         let template = &self.schedule.spec.template;
         let timing = settings
             .interval()
@@ -162,7 +165,7 @@ impl Archiver<'_> {
         found: Option<&Deployment>,
         reason: Reason,
         message: String,
-    ) -> Result<Outcome, ReconcileError> {
+    ) -> Result<ArchiverState, ReconcileError> {
         let Some(running) = found.filter(|found| is_running(found)) else {
             return Ok(self.outcome(not_archiving(reason, message)));
         };
@@ -183,7 +186,7 @@ impl Archiver<'_> {
         found: Option<&Deployment>,
         reason: Reason,
         message: String,
-    ) -> Result<Outcome, ReconcileError> {
+    ) -> Result<ArchiverState, ReconcileError> {
         if found.is_some_and(is_running) {
             let patch = Patch::Merge(json!({ "spec": { "replicas": 0 } }));
             let stopped = self.deployments.patch(&self.name, &merging(), &patch).await;
@@ -217,7 +220,7 @@ impl Archiver<'_> {
     }
 
     /// Derives the condition for a Deployment that should have a pod.
-    async fn judge(&self, deployment: &Deployment) -> Result<Outcome, ReconcileError> {
+    async fn judge(&self, deployment: &Deployment) -> Result<ArchiverState, ReconcileError> {
         let now = Timestamp::now();
         let status = deployment.status.clone().unwrap_or_default();
         // Until then, a pod that is ready has the previous settings.
@@ -254,7 +257,7 @@ impl Archiver<'_> {
         Ok(found.into_iter().max_by_key(ResourceExt::creation_timestamp))
     }
 
-    fn outcome(&self, finding: Finding) -> Outcome {
+    fn outcome(&self, finding: Finding) -> ArchiverState {
         let before = condition::stored(self.schedule);
         let is_refused = REFUSALS.contains(&finding.reason);
         let condition = finding.after(before, self.schedule.metadata.generation, &Time(Timestamp::now()));
@@ -263,14 +266,14 @@ impl Archiver<'_> {
             false if is_refused => Next::refused(),
             false => Next::after(continuous::is_failing(&condition).then_some(LATER)),
         };
-        Outcome {
+        ArchiverState {
             condition: Some(condition),
             poll,
         }
     }
 }
 
-impl Outcome {
+impl ArchiverState {
     fn polled(self) -> Self {
         Self {
             poll: Next::after(SOON),

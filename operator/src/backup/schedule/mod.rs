@@ -308,8 +308,8 @@ async fn check(
     if let Some(cause) = cause.filter(|_| job.is_none()) {
         late = format!("{late} {BLOCKED}{cause}");
     }
-    let told = schedule.status.as_ref().and_then(|status| status.message.as_ref());
-    if Some(&late) != told {
+    let reported = schedule.status.as_ref().and_then(|status| status.message.as_ref());
+    if Some(&late) != reported {
         report::overdue(context, namespace, &schedule.spec.template.cluster_name, &late).await?;
     }
     Ok((Some(BackupCause::new(Reason::BackupOverdue, late)), next))

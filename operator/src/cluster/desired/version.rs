@@ -80,10 +80,10 @@ impl DataVersion {
         let formed = may_be_formed(record, published.cluster_id) && !awaits_snapshot;
         let known: Option<Version> = recorded.and_then(|text| text.parse().ok());
         let lowest = runs.map(|(lowest, _)| lowest);
-        let told = || set.is_none().then(|| told(published)).flatten();
+        let reported = || set.is_none().then(|| reported(published)).flatten();
         let of_template = set.and_then(|set| confirmed_tag(observed, published, set, known).or(template_version(set)));
         let present = set.and_then(|set| Some((of_template?, image(set))));
-        let data = lowest.or(known).or_else(told).filter(|_| formed);
+        let data = lowest.or(known).or_else(reported).filter(|_| formed);
         let size = u32::try_from(observed.cluster.spec.size).unwrap_or(0);
         let seats = set.map_or(size, replicas);
         let taken_over = set.filter(|set| ownership::controller(&set.metadata).is_none());
@@ -332,7 +332,7 @@ fn runs(observed: &ObservedCluster, published: &EtcdClusterStatus, set: &Statefu
 }
 
 /// The version in the status. The fallback without a StatefulSet, if the birth record has none (format version 1).
-fn told(published: &EtcdClusterStatus) -> Option<Version> {
+fn reported(published: &EtcdClusterStatus) -> Option<Version> {
     let seats = published
         .seats
         .iter()

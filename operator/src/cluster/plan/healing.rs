@@ -120,7 +120,7 @@ pub(crate) fn plan(
     let Some(set) = &observed.set else {
         return HealingPlan::default();
     };
-    let scene = Scene {
+    let facts = HealingFacts {
         cluster,
         observed,
         published,
@@ -130,14 +130,14 @@ pub(crate) fn plan(
         under_way: cluster.under_way(observed, published),
         now,
     };
-    let mut down = scene.down_since();
+    let mut down = facts.down_since();
     let mut plan = match replacement::order(set) {
-        None => match scene.suspect(&down) {
-            Some(suspect) => scene.begin(&suspect),
-            None => scene.hold_for_template().unwrap_or_default(),
+        None => match facts.suspect(&down) {
+            Some(suspect) => facts.begin(&suspect),
+            None => facts.hold_for_template().unwrap_or_default(),
         },
         Some(Ok(order)) => {
-            let plan = scene.continue_with(&order);
+            let plan = facts.continue_with(&order);
             if matches!(plan.step, Some(HealingStep::Complete { .. })) {
                 down.remove(&order.seat);
             }
@@ -152,12 +152,12 @@ pub(crate) fn plan(
         }
     };
     let text = suspects::text(&down);
-    plan.down_since = (text != scene.annotation(DOWN_SINCE)).then_some(text);
+    plan.down_since = (text != facts.annotation(DOWN_SINCE)).then_some(text);
     plan
 }
 
 /// The facts that healing depends on.
-struct Scene<'a> {
+struct HealingFacts<'a> {
     cluster: &'a DesiredCluster,
     observed: &'a ObservedCluster,
     published: &'a EtcdClusterStatus,
@@ -168,7 +168,7 @@ struct Scene<'a> {
     now: Timestamp,
 }
 
-impl Scene<'_> {
+impl HealingFacts<'_> {
     /// The plan for a suspect while no order stands.
     fn begin(&self, suspect: &Suspect) -> HealingPlan {
         let (settings, cause) = (&self.cluster.spec.healing, &suspect.cause);

@@ -105,7 +105,7 @@ pub(crate) fn plan(
     let next = expansion.next().filter(|_| !cluster.spec.paused);
     ExpansionPlan {
         is_open: !unsure.is_empty(),
-        small: expansion.told(next),
+        small: expansion.small_volumes(next),
         ask: next.map(|pvc| SizeRequest {
             pvc: pvc.name.clone(),
             resource_version: pvc.resource_version.clone(),
@@ -147,7 +147,7 @@ impl<'a> Expansion<'a> {
     }
 
     /// The report for the status, if some volumes are too small.
-    fn told(&self, next: Option<&PvcView>) -> Option<SmallVolumes> {
+    fn small_volumes(&self, next: Option<&PvcView>) -> Option<SmallVolumes> {
         let smallest = self.small.iter().min_by(|a, b| a.1.has.total_cmp(&b.1.has))?;
         let growing = || self.small.iter().filter(|(_, volume)| volume.asked == self.bytes);
         let failed = growing().find_map(|(pvc, volume)| Some((pvc, volume.failure.as_deref()?)));

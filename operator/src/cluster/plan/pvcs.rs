@@ -56,7 +56,7 @@ pub(crate) fn plan(
         cluster,
         observed,
         cluster_id: published.cluster_id,
-        told: published.when_deleted.as_deref() == Some(Retention::Delete.name()),
+        deletion_is_published: published.when_deleted.as_deref() == Some(Retention::Delete.name()),
     };
     let ours = |pvc: &&PvcView| is_known(pvc, cluster) && pvc.bound && !pvc.deleted;
     let pvcs = observed.pvcs.iter().filter(ours);
@@ -75,7 +75,7 @@ struct Marks<'a> {
     /// The etcd cluster's ID, once agents have published it.
     cluster_id: Option<HexId>,
     /// Whether `status.whenDeleted` is `Delete`. An admission policy relies on that field.
-    told: bool,
+    deletion_is_published: bool,
 }
 
 impl Marks<'_> {
@@ -130,7 +130,8 @@ impl Marks<'_> {
     /// The owner references that the PVC is to have. Those of third parties are kept.
     fn owners(&self, pvc: &PvcView, ours: bool) -> Vec<OwnerReference> {
         let owned = pvc.owners.iter().any(|owner| self.is_cluster(owner));
-        let ends_with_cluster = self.cluster.spec.when_deleted == Retention::Delete && ours && (self.told || owned);
+        let ends_with_cluster =
+            self.cluster.spec.when_deleted == Retention::Delete && ours && (self.deletion_is_published || owned);
         let kept = |owner: &&OwnerReference| !self.is_set(owner) && (ends_with_cluster || !self.is_cluster(owner));
         let mut owners: Vec<OwnerReference> = pvc.owners.iter().filter(kept).cloned().collect();
         if ends_with_cluster && !owned {
@@ -259,11 +260,11 @@ mod tests {
 
     #[test]
     fn no_claim_ends_with_the_etcd_cluster_before_the_status_says_so() {
-        let owned = |pvc: PvcView, told| {
+        let owned = |pvc: PvcView, deletion_is_published| {
             let update = plan(
                 &valid(Retention::Delete),
                 &observed(pvc.clone(), pod(true)),
-                &published(told),
+                &published(deletion_is_published),
             );
             !update
                 .into_iter()

@@ -7,7 +7,7 @@ use crate::cluster::apply::Target;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::state::ControllerState;
-use crate::cluster::status::{Outcome, report, report_released, report_unreleased};
+use crate::cluster::status::{ReconcileOutcome, report, report_released, report_unreleased};
 use crate::k8s::error::ReconcileError;
 use crate::runtime::context::Context;
 use crate::runtime::retry::Next;
@@ -19,7 +19,7 @@ use crate::runtime::retry::Next;
 pub(super) async fn with_outcome(
     context: &Context,
     observed: &ObservedCluster,
-    outcome: Outcome<'_>,
+    outcome: ReconcileOutcome<'_>,
 ) -> Result<(), ReconcileError> {
     let Err(error) = release(context, observed).await else {
         return report(context, observed, &outcome).await;
@@ -42,9 +42,12 @@ pub(super) async fn without_outcome(context: &Context, observed: &ObservedCluste
 pub(super) async fn with_error(state: &ControllerState, observed: &ObservedCluster, error: ReconcileError) -> Next {
     let is_refused = error.refused().is_some() || state.retries.persists(&observed.cluster, &error);
     let (outcome, next) = match &error {
-        ReconcileError::Blocked(blocked) => (Some(Outcome::blocked(blocked)), Next::refused()),
-        ReconcileError::Uncertified(_) => (Some(Outcome::uncertified(&error)), Next::refused()),
-        _ => (is_refused.then(|| Outcome::refused(&error)), Next::failed(error)),
+        ReconcileError::Blocked(blocked) => (Some(ReconcileOutcome::blocked(blocked)), Next::refused()),
+        ReconcileError::Uncertified(_) => (Some(ReconcileOutcome::uncertified(&error)), Next::refused()),
+        _ => (
+            is_refused.then(|| ReconcileOutcome::refused(&error)),
+            Next::failed(error),
+        ),
     };
     let reported = match outcome {
         Some(outcome) => with_outcome(&state.context, observed, outcome).await,

@@ -21,7 +21,7 @@ use crate::cluster::plan::pvc_expansion::SmallVolumes;
 use crate::cluster::plan::{Plan, missing_pods};
 use crate::cluster::state::{ControllerState, Timers};
 use crate::cluster::status::health::HealthInput;
-use crate::cluster::status::{Outcome, events, report};
+use crate::cluster::status::{ReconcileOutcome, events, report};
 use crate::k8s::conditions::{VOLUMES_TOO_SMALL, previous};
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::events::event;
@@ -204,7 +204,12 @@ impl<'a> Writes<'a> {
                 Some(applied.set()),
             )
         };
-        report(&self.state.context, self.observed, &Outcome::Applied(applied, health)).await
+        report(
+            &self.state.context,
+            self.observed,
+            &ReconcileOutcome::Applied(applied, health),
+        )
+        .await
     }
 
     /// Annotates the StatefulSet if its controller fails to create a pod, which ends that controller's backoff.

@@ -5,16 +5,16 @@ use muster_api::crd::status::MemberStatus;
 use muster_api::protocol::names::{CLIENT_PORT, Certificate};
 use muster_api::protocol::transport::Transport;
 
-use super::Outcome;
+use super::ReconcileOutcome;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
 use crate::pki::domain_of_members;
 use crate::pki::settings::CertificateMaker;
 
 /// The endpoints after a reconciliation. A spec that was not applied does not change them.
-pub(super) fn after(observed: &ObservedCluster, outcome: &Outcome<'_>) -> Option<Endpoints> {
+pub(super) fn after(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>) -> Option<Endpoints> {
     match outcome {
-        Outcome::Applied(_, input) => of(input.cluster, &input.status.members),
+        ReconcileOutcome::Applied(_, input) => of(input.cluster, &input.status.members),
         _ => observed.cluster.status.as_ref()?.endpoints.clone(),
     }
 }

@@ -66,8 +66,8 @@ pub(crate) fn of_conditions(cluster: &EtcdCluster, conditions: &[Condition]) -> 
     let mut events: Vec<Event> = Vec::new();
     for condition in conditions.iter().filter(|condition| begun(condition)) {
         // Several conditions may become true for the same reason.
-        let told = events.iter().any(|event| event.reason == condition.reason);
-        if let Some(type_) = noted(condition).filter(|_| !told) {
+        let has_event = events.iter().any(|event| event.reason == condition.reason);
+        if let Some(type_) = noted(condition).filter(|_| !has_event) {
             events.push(named_event(type_, &condition.reason, &condition.message));
         }
     }

@@ -1,4 +1,4 @@
-//! The operator's part of an EtcdCluster's status. [`render`] derives it from an [`Outcome`], and [`report()`] writes
+//! The operator's part of an EtcdCluster's status. [`render`] derives it from an [`ReconcileOutcome`], and [`report()`] writes
 //! it.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
@@ -46,7 +46,7 @@ mod users;
 
 /// How a reconciliation ended.
 #[derive(Debug)]
-pub(crate) enum Outcome<'a> {
+pub(crate) enum ReconcileOutcome<'a> {
     /// The objects are up to date.
     Applied(&'a Applied, HealthInput<'a>),
     /// Nothing was applied, because `spec.paused` is set.
@@ -65,7 +65,7 @@ pub(crate) struct Blocker {
     message: String,
 }
 
-impl Outcome<'_> {
+impl ReconcileOutcome<'_> {
     /// The spec is invalid.
     pub(crate) fn invalid(invalid: &Invalid) -> Self {
         Self::Stalled(Blocker {
@@ -185,11 +185,11 @@ const KEPT: &[&str] = &[
 ];
 
 /// Renders the status fields that the operator owns, and no others.
-pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Time) -> EtcdClusterStatus {
+pub(crate) fn render(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>, now: &Time) -> EtcdClusterStatus {
     let cluster = &observed.cluster;
     let published = observed.published();
     let wanted = match outcome {
-        Outcome::Applied(applied, _) => replicas(applied.set()),
+        ReconcileOutcome::Applied(applied, _) => replicas(applied.set()),
         _ => observed.set.as_ref().map_or(0, replicas),
     };
     // Pods beyond the replicas are about to be deleted, and do not count even before they terminate.
@@ -199,29 +199,29 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>, now: &Ti
         .filter(|pod| pod.ready && !pod.terminating && pod.seat < wanted)
         .count();
     let version = existing::running_version(observed, &published).map(|version| version.to_string());
-    let when_deleted = when_deleted(observed, matches!(outcome, Outcome::Applied(..)));
+    let when_deleted = when_deleted(observed, matches!(outcome, ReconcileOutcome::Applied(..)));
     // A reconciliation that did not complete has learned nothing new about the members.
     let (phase, cause, mut findings, target, kept) = match outcome {
-        Outcome::Applied(_, input) | Outcome::Paused(input) => {
+        ReconcileOutcome::Applied(_, input) | ReconcileOutcome::Paused(input) => {
             let health = health::assess(input);
             let target = Some(input.cluster.spec.version.to_string());
             (health.phase, health.cause, health.findings, target, &[][..])
         }
-        Outcome::Waiting(blocker) | Outcome::Stalled(blocker) => {
-            let findings = blocker.findings(matches!(outcome, Outcome::Stalled(_)));
+        ReconcileOutcome::Waiting(blocker) | ReconcileOutcome::Stalled(blocker) => {
+            let findings = blocker.findings(matches!(outcome, ReconcileOutcome::Stalled(_)));
             let target = published.target_version;
             (blocker.phase, Some(blocker.reason), findings, target, KEPT)
         }
     };
     let volume_size = match outcome {
-        Outcome::Applied(_, input) | Outcome::Paused(input) => {
+        ReconcileOutcome::Applied(_, input) | ReconcileOutcome::Paused(input) => {
             input.small_volumes.as_ref().map(|small| small.size.clone())
         }
-        Outcome::Waiting(_) | Outcome::Stalled(_) => published.volume_size,
+        ReconcileOutcome::Waiting(_) | ReconcileOutcome::Stalled(_) => published.volume_size,
     };
     findings.extend(paused(cluster).into_iter().chain(deleted_pvcs(observed)));
     let mut bootstrapped = published.bootstrapped;
-    if let Outcome::Applied(_, input) | Outcome::Paused(input) = outcome {
+    if let ReconcileOutcome::Applied(_, input) | ReconcileOutcome::Paused(input) = outcome {
         findings.extend(warnings(observed, input, now.0));
         bootstrapped = published.cluster_id.is_some() && !input.cluster.migrating;
     }

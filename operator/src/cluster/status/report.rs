@@ -11,7 +11,7 @@ use muster_api::protocol::names::OPERATOR_MANAGER;
 use serde_json::json;
 use tracing::Level;
 
-use super::{Outcome, is_current, render, render_unreadable};
+use super::{ReconcileOutcome, is_current, render, render_unreadable};
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::status::events;
@@ -28,7 +28,7 @@ use crate::runtime::context::Context;
 pub(crate) async fn report(
     context: &Context,
     observed: &ObservedCluster,
-    outcome: &Outcome<'_>,
+    outcome: &ReconcileOutcome<'_>,
 ) -> Result<(), ReconcileError> {
     let status = render(observed, outcome, &Time(Timestamp::now()));
     let source = status.restored_from.clone();
@@ -52,7 +52,7 @@ pub(crate) async fn report(
 pub(crate) async fn report_unreleased(
     context: &Context,
     observed: &ObservedCluster,
-    outcome: Outcome<'_>,
+    outcome: ReconcileOutcome<'_>,
     error: &ReconcileError,
 ) -> Result<(), ReconcileError> {
     let status = render(observed, &outcome.unreleased(error), &Time(Timestamp::now()));
@@ -75,8 +75,8 @@ pub(crate) async fn report_unreleased(
 /// The status could not be written.
 pub(crate) async fn report_released(context: &Context, observed: &ObservedCluster) -> Result<(), ReconcileError> {
     let stored = observed.published();
-    let told = stored.when_deleted.as_deref() == Some(Retention::Delete.name());
-    if !told || observed.cluster.spec.storage.when_deleted() == Retention::Delete {
+    let reported = stored.when_deleted.as_deref() == Some(Retention::Delete.name());
+    if !reported || observed.cluster.spec.storage.when_deleted() == Retention::Delete {
         return Ok(());
     }
     let own = |condition: &Condition| !OF_BACKUPS.contains(&condition.type_.as_str());

@@ -43,8 +43,8 @@ fn observed() -> ObservedCluster {
     }
 }
 
-fn invalid() -> Outcome<'static> {
-    Outcome::Stalled(Blocker {
+fn invalid() -> ReconcileOutcome<'static> {
+    ReconcileOutcome::Stalled(Blocker {
         phase: Phase::Invalid,
         reason: Reason::InvalidSpec,
         message: "size 12 is out of range".into(),
@@ -104,7 +104,7 @@ fn waiting_for_something_to_go_is_progress_and_not_a_failure() {
         reason: Reason::WaitingForDeletion,
         message: "it goes.".into(),
     };
-    let status = render(&observed(), &Outcome::Waiting(blocker), &at(0));
+    let status = render(&observed(), &ReconcileOutcome::Waiting(blocker), &at(0));
     let told = |kind: &str| status.conditions.iter().find(|condition| condition.type_ == kind);
     assert_eq!(told(RECONCILING).unwrap().status, "True");
     assert_eq!(told(RECONCILING).unwrap().message, "It goes.");

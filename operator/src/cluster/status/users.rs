@@ -8,7 +8,7 @@ use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::crd::users::UserStatus;
 use muster_api::protocol::workload::AGENT_IMAGE;
 
-use super::Outcome;
+use super::ReconcileOutcome;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::desired::users::INTERVAL;
 use crate::cluster::observe::ObservedCluster;
@@ -23,8 +23,8 @@ mod tests;
 const LONGEST_MESSAGE: usize = 400;
 
 /// Renders the entries. A reconciliation that applied nothing keeps the stored ones.
-pub(super) fn render(observed: &ObservedCluster, outcome: &Outcome<'_>) -> Vec<UserStatus> {
-    let Outcome::Applied(applied, health) = outcome else {
+pub(super) fn render(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>) -> Vec<UserStatus> {
+    let ReconcileOutcome::Applied(applied, health) = outcome else {
         return observed.published().users;
     };
     let input = UserInput {

@@ -141,14 +141,14 @@ fn settled(change: impl FnOnce(&mut EtcdCluster)) -> CachedCluster {
     };
     let now = Time(Timestamp::UNIX_EPOCH);
     let status = match of_observed(&observed) {
-        Err(invalid) => render(&observed, &Outcome::invalid(&invalid), &now),
+        Err(invalid) => render(&observed, &ReconcileOutcome::invalid(&invalid), &now),
         Ok(valid) => {
             let published = observed.published();
 
             let plan = plan(&observed, &published, &valid, Timestamp::now()).unwrap();
             let applied = unchanged(&observed, &valid, &plan, seen.dependents).unwrap();
             let health = HealthInput::new(&valid, &observed, &published, &plan, Some(applied.set()));
-            render(&observed, &Outcome::Applied(&applied, health), &now)
+            render(&observed, &ReconcileOutcome::Applied(&applied, health), &now)
         }
     };
     let stored = seen.cluster.data["status"].as_object_mut().unwrap();

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use self::disks::{faulty_disks, slow_disks};
 use crate::alarm::{CORRUPT, NOSPACE, corrupt, raised};
-use crate::etcd::Figures;
+use crate::etcd::EndpointStatus;
 use crate::failure_modes::{Subject, about, reason};
 use crate::kubectl::Kubectl;
 use crate::objects::ClusterObject;
@@ -109,7 +109,7 @@ pub(super) fn examine(examined: &Examined<'_>) -> Vec<Diagnosis> {
 }
 
 /// The members that responded.
-fn answering<'a>(examined: &'a Examined<'_>) -> impl Iterator<Item = (&'a str, &'a Figures)> {
+fn answering<'a>(examined: &'a Examined<'_>) -> impl Iterator<Item = (&'a str, &'a EndpointStatus)> {
     let seats = examined.detail.seats.iter();
     seats.filter_map(|seat| Some((seat.name.as_str(), seat.etcd.as_ref()?)))
 }
@@ -137,26 +137,27 @@ fn operator(examined: &Examined<'_>) -> Vec<Diagnosis> {
 fn conditions(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let mut said = BTreeSet::new();
     let conditions = examined.detail.conditions.iter();
-    let told = conditions.filter(|condition| is_complaint(condition));
-    let told = told.filter(|condition| said.insert((&condition.reason, &condition.message)));
-    told.map(|condition| Diagnosis {
-        severity: match TROUBLES.contains(&condition.type_.as_str()) {
-            true => Severity::Problem,
-            false => Severity::Warning,
-        },
-        sentence: format!("{}: {}", condition.type_, condition.message),
-        advice: reason(&condition.reason).and_then(|reason| {
-            let lines = split(&condition.message, &examined.detail.seats);
-            let subject = Subject {
-                kubectl: examined.kubectl,
-                cluster: &examined.detail.cluster.name,
-                pod: affected_pod(reason, &lines, &examined.detail.seats),
-            };
-            Some(subject.advice(&about(reason)?.action))
-        }),
-        condition: Some(condition.type_.clone()),
-    })
-    .collect()
+    let reported = conditions.filter(|condition| is_complaint(condition));
+    let reported = reported.filter(|condition| said.insert((&condition.reason, &condition.message)));
+    reported
+        .map(|condition| Diagnosis {
+            severity: match TROUBLES.contains(&condition.type_.as_str()) {
+                true => Severity::Problem,
+                false => Severity::Warning,
+            },
+            sentence: format!("{}: {}", condition.type_, condition.message),
+            advice: reason(&condition.reason).and_then(|reason| {
+                let lines = split(&condition.message, &examined.detail.seats);
+                let subject = Subject {
+                    kubectl: examined.kubectl,
+                    cluster: &examined.detail.cluster.name,
+                    pod: affected_pod(reason, &lines, &examined.detail.seats),
+                };
+                Some(subject.advice(&about(reason)?.action))
+            }),
+            condition: Some(condition.type_.clone()),
+        })
+        .collect()
 }
 
 fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
@@ -246,8 +247,8 @@ fn making_room(examined: &Examined<'_>) -> String {
 
 fn databases(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let named = examined.cluster.spec.quota();
-    let told = database_message(examined).map(|it| Diagnosis::warning(it, "See docs/guides/defragmentation.md."));
-    let mut found = Vec::from_iter(told);
+    let reported = database_message(examined).map(|it| Diagnosis::warning(it, "See docs/guides/defragmentation.md."));
+    let mut found = Vec::from_iter(reported);
     for (name, figures) in answering(examined) {
         let size = figures.database_bytes;
         let quota = figures.database_quota_bytes.unwrap_or(named);
@@ -405,7 +406,7 @@ pub(super) mod tests {
 
     #[test]
     fn an_alarm_names_its_seat_and_a_volume_is_replaced_only_if_it_is_clear_which_one() {
-        let told = |alarms: &[&str]| {
+        let reported = |alarms: &[&str]| {
             let found = examined(&healthy(), |detail| {
                 let errors = alarms.iter().map(|&alarm| alarm.to_owned());
                 detail.seats[0].etcd.as_mut().unwrap().errors = errors.collect();
@@ -417,16 +418,16 @@ pub(super) mod tests {
         };
         // The member IDs of seats 0 and 2, in decimal.
         let [first, last] = ["memberID:160 alarm:CORRUPT ", "memberID:162 alarm:CORRUPT "];
-        let clear = told(&[last]);
+        let clear = reported(&[last]);
         assert!(
             clear.contains("CORRUPT alarm for db-2") && clear.contains("replace db db-2"),
             "{clear}"
         );
         for alarms in [&["alarm:CORRUPT "][..], &["memberID:7 alarm:CORRUPT "], &[first, last]] {
-            let unclear = told(alarms);
+            let unclear = reported(alarms);
             assert!(unclear.contains("CORRUPT") && !unclear.contains("PVC"), "{unclear}");
         }
-        let full = told(&["memberID:161 alarm:NOSPACE "]);
+        let full = reported(&["memberID:161 alarm:NOSPACE "]);
         assert!(
             full.contains("NOSPACE alarm for db-1") && full.contains("usage db"),
             "{full}"

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use super::scale::{Scale, in_words};
 use crate::svg::{page, rectangle, text};
 
-/// Colours, which is how many lines a chart has at most.
+/// The number of line colours, and so the most lines in one chart.
 const COLOURS: usize = 5;
 const WIDTH: f64 = 960.0;
 const MARGIN: f64 = 16.0;

@@ -37,7 +37,7 @@ pub(super) enum PassError {
 
 /// The result of a finished pass.
 #[derive(Debug, Default)]
-pub(super) struct Outcome {
+pub(super) struct PassResult {
     /// The number of writes to the auth store.
     pub(super) writes: u64,
     pub(super) problems: Vec<UserProblem>,
@@ -66,11 +66,11 @@ impl<'a> Pass<'a> {
     ///
     /// # Errors
     /// See [`PassError`]. The next pass continues from what it finds.
-    pub(super) async fn run(&self, users: &[DeclaredUser]) -> Result<Outcome, PassError> {
+    pub(super) async fn run(&self, users: &[DeclaredUser]) -> Result<PassResult, PassError> {
         let declared: BTreeMap<&str, &DeclaredUser> = users.iter().map(|user| (user.name.as_str(), user)).collect();
         let roles = self.store.roles().await?;
         let mut others: BTreeSet<String> = roles.iter().filter_map(|role| user_of(role)).map(Into::into).collect();
-        let mut outcome = Outcome::default();
+        let mut outcome = PassResult::default();
         if declared.is_empty() && others.is_empty() && !roles.iter().any(|role| role == MARKER) {
             return Ok(outcome);
         }
@@ -86,7 +86,11 @@ impl<'a> Pass<'a> {
         Ok(outcome)
     }
 
-    async fn run_batch(&self, batch: &[(&str, Option<&DeclaredUser>)], outcome: &mut Outcome) -> Result<(), PassError> {
+    async fn run_batch(
+        &self,
+        batch: &[(&str, Option<&DeclaredUser>)],
+        outcome: &mut PassResult,
+    ) -> Result<(), PassError> {
         let found = try_join_all(batch.iter().map(|(name, declared)| self.find(name, *declared))).await?;
         let mut plans = Vec::new();
         for (&(name, declared), found) in batch.iter().zip(found) {

@@ -3,7 +3,7 @@
 use muster_api::crd::status::{MemberStatus, Quorum, Role};
 use muster_api::gate::Act;
 
-use super::Scene;
+use super::HealingFacts;
 use crate::cluster::plan::pvcs::is_known;
 use crate::cluster::precedence::Operation;
 
@@ -22,7 +22,7 @@ impl<T: Into<String>> From<T> for Held {
     }
 }
 
-impl Scene<'_> {
+impl HealingFacts<'_> {
     /// Why replacing the seat's member could cost data or the quorum, or could not finish, whoever orders it. The agents
     /// demand more than the gate: all other voters must be live.
     pub(super) fn risk(&self, seat: u32) -> Option<Held> {

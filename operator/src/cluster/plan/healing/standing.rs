@@ -6,9 +6,9 @@ use muster_api::crd::healing::HealingMode;
 use muster_api::gate::Act;
 use muster_api::protocol::orders::replacement::{Order, State};
 
-use super::{AUTOMATIC, HealingPlan, HealingStep, Scene, held, quoted};
+use super::{AUTOMATIC, HealingFacts, HealingPlan, HealingStep, held, quoted};
 
-impl Scene<'_> {
+impl HealingFacts<'_> {
     pub(super) fn continue_with(&self, order: &Order) -> HealingPlan {
         let name = self.name(order.seat);
         if self.cluster.spec.paused {

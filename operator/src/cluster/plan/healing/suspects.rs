@@ -9,7 +9,7 @@ use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::crd::healing::DOWN_SINCE;
 
-use super::Scene;
+use super::HealingFacts;
 use crate::k8s::conditions::{READY, previous};
 use crate::k8s::diagnose::absence::{Absence, Sign};
 use crate::pki::later;
@@ -44,7 +44,7 @@ pub(crate) fn parse(text: &str) -> DownSince {
     text.split(',').filter_map(entry).collect()
 }
 
-impl Scene<'_> {
+impl HealingFacts<'_> {
     /// The sign that a seat has lost its node.
     pub(super) fn absence(&self, seat: u32) -> Option<Absence> {
         self.sign(seat).filter(|_| self.stranded_by_template(seat).is_none())

@@ -6,7 +6,7 @@ use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::rollback::order::{Order, ROLLBACK, RollbackPhase, ordered};
 use muster_api::protocol::rollback::record::{Progress, Request, State};
 
-use super::{RollbackPlan, Scene};
+use super::{RollbackFacts, RollbackPlan};
 use crate::backup::job::observe::JobView;
 use crate::backup::job::rollback as rollback_job;
 
@@ -24,7 +24,7 @@ pub(super) fn job_failure(job: &JobView) -> Option<String> {
     Some(format!("Job {} failed: {why}.", job.metadata.name.as_deref()?))
 }
 
-impl Scene<'_> {
+impl RollbackFacts<'_> {
     /// The plan for an order that has a Job or a progress, or had one.
     pub(super) fn follow(&self, order: &Order) -> RollbackPlan {
         match (self.progress(), &self.record) {

@@ -6,7 +6,7 @@ use muster_api::protocol::rollback::order::Order;
 use muster_api::protocol::workload;
 use muster_api::values::revision::RevisionScale;
 
-use super::Scene;
+use super::RollbackFacts;
 use crate::cluster::observe::PodView;
 use crate::cluster::precedence::{Effect, Operation, UnderWay};
 
@@ -26,7 +26,7 @@ fn held_by(operation: Operation) -> String {
     }
 }
 
-impl Scene<'_> {
+impl RollbackFacts<'_> {
     /// What forbids the rollback, at its start or at any time before the switch.
     pub(super) fn conflict(&self, order: &Order) -> Option<String> {
         let spec = &self.observed.cluster.spec;

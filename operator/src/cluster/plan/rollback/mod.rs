@@ -87,7 +87,7 @@ pub(crate) fn plan(
     let text = running.map(|status| status.order.as_str()).or(new_order(observed));
     let data = observed.own_record().and_then(|record| record.data.as_ref());
     let uid = observed.cluster.uid().unwrap_or_default();
-    let scene = Scene {
+    let facts = RollbackFacts {
         observed,
         published: observed.published(),
         names: observed.names(),
@@ -98,14 +98,14 @@ pub(crate) fn plan(
         now,
     };
     let mut plan = match text.map(str::parse::<Order>) {
-        None => scene.ended(),
-        Some(Err(invalid)) => scene.failed(Reason::RollbackRefused, &invalid.to_string()),
-        Some(Ok(order)) if running.is_some() || scene.has_started() => scene.follow(&order),
-        Some(Ok(order)) => scene.start(&order, sources),
+        None => facts.ended(),
+        Some(Err(invalid)) => facts.failed(Reason::RollbackRefused, &invalid.to_string()),
+        Some(Ok(order)) if running.is_some() || facts.has_started() => facts.follow(&order),
+        Some(Ok(order)) => facts.start(&order, sources),
     };
     // Stopped members must keep reading the record until the switch has an outcome.
     let requested = plan.request.as_ref().map(|request| request.id.clone());
-    plan.hint = requested.or_else(|| Some(scene.switch()?.id));
+    plan.hint = requested.or_else(|| Some(facts.switch()?.id));
     plan
 }
 
@@ -130,7 +130,7 @@ fn failure(order: String, cause: &str) -> RollbackStatus {
 }
 
 /// The facts that a rollback depends on.
-struct Scene<'a> {
+struct RollbackFacts<'a> {
     observed: &'a ObservedCluster,
     published: EtcdClusterStatus,
     names: Names,
@@ -142,7 +142,7 @@ struct Scene<'a> {
     now: Timestamp,
 }
 
-impl Scene<'_> {
+impl RollbackFacts<'_> {
     /// The Job, if it is that of any rollback of this cluster.
     fn own_job(&self) -> Option<&JobView> {
         let cluster = &self.observed.cluster.metadata;

@@ -9,14 +9,14 @@ use muster_api::protocol::rollback::order::{Order, Source, TIME_TO_START};
 use muster_api::protocol::rollback::record::Request;
 use muster_api::values::time;
 
-use super::{RollbackPlan, Scene, Sources};
+use super::{RollbackFacts, RollbackPlan, Sources};
 use crate::backup::job::rollback::{self as rollback_job, RollbackData, RollbackJob};
 use crate::cluster::desired::existing::running_version;
 
 /// The seconds from an order to the switch at most, unless `job.activeDeadlineSeconds` allows more.
 const LIFETIME: i64 = 3600;
 
-impl Scene<'_> {
+impl RollbackFacts<'_> {
     /// The plan for an order that has no Job yet.
     pub(super) fn start(&self, order: &Order, sources: &Sources) -> RollbackPlan {
         let ordered = time::whole_seconds(order.ordered);

@@ -52,7 +52,7 @@ struct Sample {
 
 /// What the leader's agent has to report.
 #[derive(Debug, Default)]
-pub(super) struct Outcome {
+pub(super) struct CompactionReport {
     pub(super) finding: Option<Finding>,
     last: Option<Compacted>,
     /// Why the compaction that is due has failed.
@@ -66,13 +66,13 @@ pub(super) struct Outcome {
 pub(super) struct Compaction {
     ctx: Arc<Context>,
     has_default_compaction: bool,
-    outcome: watch::Receiver<Outcome>,
+    outcome: watch::Receiver<CompactionReport>,
     task: Task<Option<Sample>>,
 }
 
 impl Compaction {
     pub(super) fn start(ctx: &Arc<Context>, options: &[String]) -> Self {
-        let (sender, outcome) = watch::channel(Outcome::default());
+        let (sender, outcome) = watch::channel(CompactionReport::default());
         Self {
             has_default_compaction: has_default_compaction(options),
             task: Task::spawn(|samples| work(ctx.clone(), samples, sender)),
@@ -97,7 +97,7 @@ impl Compaction {
         }));
     }
 
-    pub(super) fn outcome(&self) -> watch::Ref<'_, Outcome> {
+    pub(super) fn outcome(&self) -> watch::Ref<'_, CompactionReport> {
         self.outcome.borrow()
     }
 
@@ -108,12 +108,16 @@ impl Compaction {
     }
 }
 
-async fn work(ctx: Arc<Context>, mut samples: watch::Receiver<Option<Sample>>, outcome: watch::Sender<Outcome>) {
+async fn work(
+    ctx: Arc<Context>,
+    mut samples: watch::Receiver<Option<Sample>>,
+    outcome: watch::Sender<CompactionReport>,
+) {
     let mut known: Option<(Identity, Compactor)> = None;
     let mut shortages = Shortages::default();
     while samples.changed().await.is_ok() {
         let Some(sample) = *samples.borrow_and_update() else {
-            outcome.send_replace(Outcome::default());
+            outcome.send_replace(CompactionReport::default());
             continue;
         };
         known = known.filter(|(identity, _)| *identity == sample.identity);
@@ -131,7 +135,7 @@ async fn work(ctx: Arc<Context>, mut samples: watch::Receiver<Option<Sample>>, o
         }
         let finding = compactor.report(sample.acts);
         let rests = failure.is_some() || matches!(finding, Some(Finding::NoRoom | Finding::FullWithoutHistory));
-        outcome.send_replace(Outcome {
+        outcome.send_replace(CompactionReport {
             finding,
             shortage,
             last: compactor.last(),

@@ -12,7 +12,7 @@ use muster_membership::MemberId;
 
 use super::super::members::{Details, Member, quorum};
 use super::super::room::budget::WAL_FILE;
-use super::step::{DefragStep, Scene, details, ensure_copy, waits};
+use super::step::{DefragFacts, DefragStep, details, ensure_copy, waits};
 use crate::etcd::DatabaseUsage;
 
 /// The most that a removed revision leaves unused in a page that stays.
@@ -35,28 +35,28 @@ impl Attempts {
         self.recounted = Some(revision);
     }
 
-    pub(super) fn was_futile(&mut self, scene: &Scene<'_>, member: MemberId) {
-        let Some(own) = scene.own() else { return };
+    pub(super) fn was_futile(&mut self, facts: &DefragFacts<'_>, member: MemberId) {
+        let Some(own) = facts.own() else { return };
         self.futile.insert(member, own.usage().used);
         self.count += 1;
         self.removed = details(own, own).map_or(0, |details| details.removed);
     }
 
     /// The member that is due, or the step to take instead.
-    pub(super) fn choose<'a>(&self, scene: &Scene<'a>) -> Result<&'a Member, DefragStep> {
-        let own = scene
+    pub(super) fn choose<'a>(&self, facts: &DefragFacts<'a>) -> Result<&'a Member, DefragStep> {
+        let own = facts
             .own()
-            .filter(|own| own.follows(scene.me))
+            .filter(|own| own.follows(facts.me))
             .ok_or(DefragStep::Idle)?;
-        if let Some(why) = scene.activity.comes_first {
+        if let Some(why) = facts.activity.comes_first {
             return Err(waits(own, why));
         }
-        let voters = quorum(scene.me, scene.members).ok_or_else(|| waits(own, &no_quorum(scene.members)))?;
+        let voters = quorum(facts.me, facts.members).ok_or_else(|| waits(own, &no_quorum(facts.members)))?;
         let (roomy, mut due): (Vec<_>, Vec<_>) = voters.into_iter().partition(|it| it.usage().has_headroom());
-        due.sort_by_key(|member| member.id == scene.me);
+        due.sort_by_key(|member| member.id == facts.me);
         let first = *due
             .first()
-            .filter(|_| !scene.activity.compacts)
+            .filter(|_| !facts.activity.compacts)
             .ok_or(DefragStep::Idle)?;
         let leader = details(own, first)?;
         self.ensure_counted(leader, first)?;
@@ -72,14 +72,14 @@ impl Attempts {
             .map(|it| it.size)
             .min();
         let live = usage.used.min(done.unwrap_or(u64::MAX));
-        let rooms = scene.members.iter().filter_map(|it| Some(&details(it, it).ok()?.room));
+        let rooms = facts.members.iter().filter_map(|it| Some(&details(it, it).ok()?.room));
         if live > usage.headroom_limit() {
             // After a futile attempt, refused writes reach the log for as long as the database stays full.
             let is_safe = rooms.clone().all(|room| !room.log_is_too_long);
             if !is_safe || !self.may_hide(leader, live - usage.headroom_limit()) {
                 return Err(DefragStep::Futile);
             }
-            return ensure_ready(scene, first, live, leader).map(|()| first);
+            return ensure_ready(facts, first, live, leader).map(|()| first);
         }
         let is_new = |it: &&Member| (self.futile.get(&it.id)).is_none_or(|used| usage.used + usage.share(1) < *used);
         let next = due.iter().copied().find(is_new).ok_or(DefragStep::Futile)?;
@@ -89,9 +89,9 @@ impl Attempts {
                 return Err(waits(next, shortage));
             }
             due.iter()
-                .try_for_each(|member| ensure_ready(scene, member, live, leader))?;
+                .try_for_each(|member| ensure_ready(facts, member, live, leader))?;
         }
-        ensure_ready(scene, next, live, leader).map(|()| next)
+        ensure_ready(facts, next, live, leader).map(|()| next)
     }
 
     /// etcd counts the pages that a compaction has freed at its next commit, and a refused write commits nothing.
@@ -123,10 +123,10 @@ fn no_quorum(members: &[Member]) -> String {
 }
 
 /// Checks that the member has compacted like the leader, and has the disk space and the memory for a copy.
-fn ensure_ready(scene: &Scene<'_>, member: &Member, live: u64, leader: &Details) -> Result<(), DefragStep> {
+fn ensure_ready(facts: &DefragFacts<'_>, member: &Member, live: u64, leader: &Details) -> Result<(), DefragStep> {
     let details = details(member, member)?;
     if details.compaction.running || details.compaction.revision < leader.compaction.revision {
         return Err(waits(member, "it is still compacting"));
     }
-    ensure_copy(scene, member, live, WAL_FILE)
+    ensure_copy(facts, member, live, WAL_FILE)
 }

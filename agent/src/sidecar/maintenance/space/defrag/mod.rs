@@ -41,7 +41,7 @@ use tokio::time::timeout;
 
 use self::orders::Orders;
 use self::plan::{Defragmenter, INITIAL_DELAY};
-use self::step::{Activity, BATCH, Batch, DefragStep, INTERVAL, Scene};
+use self::step::{Activity, BATCH, Batch, DefragFacts, DefragStep, INTERVAL};
 use super::members::{self, Member, RESPONSE_TIMEOUT};
 use crate::etcd::DatabaseUsage;
 use crate::sidecar::context::Context;
@@ -151,7 +151,7 @@ impl DefragWorker {
             let closed = window
                 .filter(|it| !it.is_open(Timestamp::now()))
                 .map(|it| it.to_string());
-            let scene = Scene {
+            let facts = DefragFacts {
                 me: own.member,
                 members: &members,
                 activity,
@@ -159,7 +159,7 @@ impl DefragWorker {
                 batch,
                 now: self.ctx.now(),
             };
-            let step = self.plan.decide(&scene);
+            let step = self.plan.decide(&facts);
             if step == DefragStep::Inspect {
                 members::inspect(&self.ctx, &mut members).await;
                 continue;
@@ -170,19 +170,19 @@ impl DefragWorker {
             if is_new && !step.message().is_empty() {
                 tracing::info!("{}", step.message());
             }
-            let outcome = self.take(&step, &scene).await.map_err(|error| format!("{error:#}"));
-            self.plan.record(&scene, &step, outcome, self.ctx.now());
+            let outcome = self.take(&step, &facts).await.map_err(|error| format!("{error:#}"));
+            self.plan.record(&facts, &step, outcome, self.ctx.now());
             // A wait can last for days, and must not keep the disk busy.
             let rest = if let DefragStep::Wait(_) = step {
                 20 * took
             } else {
                 Duration::ZERO
             };
-            return Some(step.pause(scene.is_full()).max(rest));
+            return Some(step.pause(facts.is_full()).max(rest));
         }
     }
 
-    async fn take(&mut self, step: &DefragStep, scene: &Scene<'_>) -> anyhow::Result<Option<DatabaseUsage>> {
+    async fn take(&mut self, step: &DefragStep, facts: &DefragFacts<'_>) -> anyhow::Result<Option<DatabaseUsage>> {
         match step {
             DefragStep::Recount(_) => self.ctx.etcd.recount(&self.ctx.local_url()).await?,
             DefragStep::Measure => {
@@ -195,8 +195,8 @@ impl DefragWorker {
             }
             DefragStep::TransferLeadership => Followers::new(&self.ctx).transfer_leadership().await?,
             DefragStep::Defragment(id, _) => {
-                if let Some(member) = scene.members.iter().find(|member| member.id == *id) {
-                    return self.defragment(member, scene).await;
+                if let Some(member) = facts.members.iter().find(|member| member.id == *id) {
+                    return self.defragment(member, facts).await;
                 }
             }
             DefragStep::Idle | DefragStep::Inspect | DefragStep::Wait(_) | DefragStep::Futile => {}
@@ -204,10 +204,10 @@ impl DefragWorker {
         Ok(None)
     }
 
-    async fn defragment(&self, member: &Member, scene: &Scene<'_>) -> anyhow::Result<Option<DatabaseUsage>> {
-        if !scene.moves_clients_of(member) {
+    async fn defragment(&self, member: &Member, facts: &DefragFacts<'_>) -> anyhow::Result<Option<DatabaseUsage>> {
+        if !facts.moves_clients_of(member) {
             self.ctx.etcd.defragment(&member.url).await?;
-        } else if member.id == scene.me {
+        } else if member.id == facts.me {
             local::defragment(&self.ctx).await?;
         } else {
             self.orders.give(&self.ctx, member).await?;

@@ -9,7 +9,7 @@ use muster_membership::Time;
 use super::super::members::Member;
 use super::full::Attempts;
 use super::routine;
-use super::step::{DefragStep, Scene, details, waits};
+use super::step::{DefragFacts, DefragStep, details, waits};
 use crate::etcd::DatabaseUsage;
 
 /// The delay after the local member has become the leader.
@@ -31,13 +31,13 @@ pub(in super::super) struct Defragmenter {
 }
 
 impl Defragmenter {
-    pub(crate) fn decide(&mut self, scene: &Scene<'_>) -> DefragStep {
-        let full = scene.is_full();
+    pub(crate) fn decide(&mut self, facts: &DefragFacts<'_>) -> DefragStep {
+        let full = facts.is_full();
         let chosen = if full {
-            self.attempts.choose(scene)
+            self.attempts.choose(facts)
         } else {
             self.attempts = Attempts::default();
-            routine::choose(scene, &self.history)
+            routine::choose(facts, &self.history)
         };
         let due = match chosen {
             Ok(due) => due,
@@ -48,7 +48,7 @@ impl Defragmenter {
         }
         // The other members have the same data and the same limit.
         let has_died = |it: &&Member| details(it, it).is_ok_and(|it| it.room.defragmentation_was_fatal);
-        if let Some(Member { name, .. }) = scene.members.iter().find(has_died) {
+        if let Some(Member { name, .. }) = facts.members.iter().find(has_died) {
             let cure = "raise etcd's memory limit if it was OOMKilled, or try again with kubectl muster defrag";
             return waits(due, &format!("etcd in {name} exited during the last one, so {cure}"));
         }
@@ -58,7 +58,7 @@ impl Defragmenter {
                 true => FAILURE_BACKOFF.min(Duration::from_secs(60 << (*before).min(6))),
                 false => FAILURE_BACKOFF,
             };
-            if scene.now.since(*at) < pause {
+            if facts.now.since(*at) < pause {
                 let minutes = pause.as_secs() / 60;
                 return waits(
                     due,
@@ -67,12 +67,12 @@ impl Defragmenter {
             }
         }
         // The followers were just defragmented with the same data, so their duration predicts the leader's.
-        let brief = (self.last).is_some_and(|(end, took)| scene.now.since(end) < FAILURE_BACKOFF && took <= BRIEF);
+        let brief = (self.last).is_some_and(|(end, took)| facts.now.since(end) < FAILURE_BACKOFF && took <= BRIEF);
         // Leases expire while the leader is blocked, and a full database grants no new ones.
         let can_lead =
-            |it: &Member| it.id != scene.me && !it.learner && it.follows(scene.me) && it.usage().has_headroom();
-        let may_transfer = !full || self.failure.is_none() && scene.members.iter().any(can_lead);
-        let would_block_leader = due.id == scene.me && !brief && !scene.moves_clients_of(due);
+            |it: &Member| it.id != facts.me && !it.learner && it.follows(facts.me) && it.usage().has_headroom();
+        let may_transfer = !full || self.failure.is_none() && facts.members.iter().any(can_lead);
+        let would_block_leader = due.id == facts.me && !brief && !facts.moves_clients_of(due);
         if would_block_leader && may_transfer {
             DefragStep::TransferLeadership
         } else {
@@ -83,7 +83,7 @@ impl Defragmenter {
     /// Records the outcome of the step that was decided in `scene`: for a defragmentation, the database after it.
     pub(crate) fn record(
         &mut self,
-        scene: &Scene<'_>,
+        facts: &DefragFacts<'_>,
         step: &DefragStep,
         outcome: Result<Option<DatabaseUsage>, String>,
         now: Time,
@@ -96,13 +96,13 @@ impl Defragmenter {
                 self.failure = Some((now, error, before));
             }
             (DefragStep::Defragment(member, _), Ok(after)) => {
-                self.history.record(scene, *member, after, now);
-                (self.last, self.failure) = (Some((now, now.since(scene.now))), None);
+                self.history.record(facts, *member, after, now);
+                (self.last, self.failure) = (Some((now, now.since(facts.now))), None);
                 if after.is_some_and(|after| after.full && !after.has_headroom()) {
-                    self.attempts.was_futile(scene, *member);
+                    self.attempts.was_futile(facts, *member);
                 }
             }
-            (DefragStep::TransferLeadership, Ok(_)) => self.history.record(scene, scene.me, None, now),
+            (DefragStep::TransferLeadership, Ok(_)) => self.history.record(facts, facts.me, None, now),
             _ => {}
         }
     }

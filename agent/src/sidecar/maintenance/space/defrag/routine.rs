@@ -7,7 +7,7 @@ use muster_api::crd::defragmentation::moves_clients_first;
 use muster_membership::{MemberId, Time};
 
 use super::super::members::Member;
-use super::step::{Activity, DefragStep, Scene, details, ensure_copy, waits};
+use super::step::{Activity, DefragFacts, DefragStep, details, ensure_copy, waits};
 use crate::etcd::DatabaseUsage;
 
 /// The database size from which defragmentation is worthwhile, and the percentage that must be free. OpenShift's
@@ -39,9 +39,9 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) fn record(&mut self, scene: &Scene<'_>, id: MemberId, after: Option<DatabaseUsage>, now: Time) {
+    pub(super) fn record(&mut self, facts: &DefragFacts<'_>, id: MemberId, after: Option<DatabaseUsage>, now: Time) {
         self.turns.insert(id, now);
-        let before = scene.members.iter().find(|member| member.id == id).map(Member::usage);
+        let before = facts.members.iter().find(|member| member.id == id).map(Member::usage);
         if let (Some(before), Some(after)) = (before, after) {
             let was_futile = !before.full && !is_clearly_less(after.size, before.size);
             self.futile = was_futile.then_some(before);
@@ -60,23 +60,23 @@ fn is_clearly_less(bytes: u64, other: u64) -> bool {
 }
 
 /// The member that is due, or the step to take instead.
-pub(super) fn choose<'a>(scene: &Scene<'a>, history: &History) -> Result<&'a Member, DefragStep> {
-    let rested = |member: &Member| history.turns.get(&member.id).map(|at| scene.now.since(*at));
+pub(super) fn choose<'a>(facts: &DefragFacts<'a>, history: &History) -> Result<&'a Member, DefragStep> {
+    let rested = |member: &Member| history.turns.get(&member.id).map(|at| facts.now.since(*at));
     let is_worth_it = |member: &&Member| is_due(member.usage(), rested(member)) && history.is_promising(member.usage());
-    let due = scene.members.iter().filter(is_worth_it);
-    let due = due.min_by_key(|member| member.id == scene.me);
-    let due = due.filter(|_| scene.members.len() >= FEWEST).ok_or(DefragStep::Idle)?;
-    let window = scene
+    let due = facts.members.iter().filter(is_worth_it);
+    let due = due.min_by_key(|member| member.id == facts.me);
+    let due = due.filter(|_| facts.members.len() >= FEWEST).ok_or(DefragStep::Idle)?;
+    let window = facts
         .closed_window
         .map(|it| format!("waiting for the maintenance window ({it})"));
-    let why = busy(scene.activity).map(str::to_owned);
-    if let Some(why) = why.or_else(|| unrest(scene.me, scene.members)).or(window) {
+    let why = busy(facts.activity).map(str::to_owned);
+    if let Some(why) = why.or_else(|| unrest(facts.me, facts.members)).or(window) {
         return Err(waits(due, &why));
     }
-    for member in scene.members {
+    for member in facts.members {
         details(member, due)?;
     }
-    ensure_copy(scene, due, due.usage().used, MARGIN).map(|()| due)
+    ensure_copy(facts, due, due.usage().used, MARGIN).map(|()| due)
 }
 
 /// Whether a defragmentation would reclaim much space, or space that is needed, and the last one is long ago.

@@ -42,7 +42,7 @@ pub(crate) enum Batch {
 
 /// What the leader's agent sees.
 #[derive(Debug, Clone, Copy)]
-pub(in super::super) struct Scene<'a> {
+pub(in super::super) struct DefragFacts<'a> {
     pub(crate) me: MemberId,
     pub(crate) members: &'a [Member],
     pub(crate) activity: Activity,
@@ -97,7 +97,7 @@ impl DefragStep {
     }
 }
 
-impl Scene<'_> {
+impl DefragFacts<'_> {
     pub(super) fn own(&self) -> Option<&Member> {
         self.members.iter().find(|member| member.id == self.me)
     }
@@ -123,7 +123,7 @@ pub(super) fn details<'a>(member: &'a Member, due: &Member) -> Result<&'a Detail
 }
 
 /// Checks that the member has the memory to copy `live` bytes now, and that its volume then still has `margin` bytes free.
-pub(super) fn ensure_copy(scene: &Scene<'_>, member: &Member, live: u64, margin: u64) -> Result<(), DefragStep> {
+pub(super) fn ensure_copy(facts: &DefragFacts<'_>, member: &Member, live: u64, margin: u64) -> Result<(), DefragStep> {
     let details = details(member, member)?;
     // A defragmentation would wait for the snapshot, and block all requests meanwhile.
     if details.sends > 0 {
@@ -133,7 +133,7 @@ pub(super) fn ensure_copy(scene: &Scene<'_>, member: &Member, live: u64, margin:
     let disk = live + live / 4 + margin;
     let spare = (details.room.memory_bytes).map(|limit| usable(limit).saturating_sub(details.heap));
     let spare = spare.or(details.room.spare_memory_bytes).unwrap_or(u64::MAX);
-    let why = match scene.batch {
+    let why = match facts.batch {
         _ if disk > details.free => {
             let (size, more) = (name_of(Setting::VolumeSize), gibibytes(disk - details.free));
             format!("its volume has no space for the copy, so raise {size} by {more}")

@@ -66,8 +66,8 @@ fn full(mut member: Member) -> Member {
     member
 }
 
-fn scene(members: &[Member], minute: u64) -> Scene<'_> {
-    Scene {
+fn facts(members: &[Member], minute: u64) -> DefragFacts<'_> {
+    DefragFacts {
         me: MemberId(1),
         members,
         activity: Activity::default(),
@@ -78,7 +78,7 @@ fn scene(members: &[Member], minute: u64) -> Scene<'_> {
 }
 
 fn turn(members: &[Member]) -> DefragStep {
-    Defragmenter::default().decide(&scene(members, 0))
+    Defragmenter::default().decide(&facts(members, 0))
 }
 
 fn defragment(id: u64) -> DefragStep {
@@ -88,7 +88,7 @@ fn defragment(id: u64) -> DefragStep {
 /// An agent that has just finished defragmenting db-2, which took 1 s.
 fn after_db_2(outcome: Result<Option<DatabaseUsage>, String>) -> Defragmenter {
     let mut plan = Defragmenter::default();
-    plan.record(&scene(&[], 0), &defragment(2), outcome, Time(1_000));
+    plan.record(&facts(&[], 0), &defragment(2), outcome, Time(1_000));
     plan
 }
 
@@ -103,7 +103,7 @@ fn members_are_defragmented_one_at_a_time_and_the_leader_last() {
 
 #[test]
 fn the_leader_keeps_leadership_if_defragmentation_is_brief() {
-    let turn = |members: &[Member]| after_db_2(Ok(None)).decide(&scene(members, 1));
+    let turn = |members: &[Member]| after_db_2(Ok(None)).decide(&facts(members, 1));
     assert_eq!(turn(&[large(1), small(2), small(3)]), defragment(1));
     assert_eq!(turn(&[large(1), small(2), large(3)]), defragment(3));
 }
@@ -130,12 +130,12 @@ fn a_defragmentation_that_did_not_shrink_the_file_is_repeated_only_if_there_is_m
     let mut plan = Defragmenter::default();
     let after = member(2, 1_650, 1_650).usage();
     plan.record(
-        &scene(&members(1_700, 1_300), 0),
+        &facts(&members(1_700, 1_300), 0),
         &defragment(2),
         Ok(Some(after)),
         Time(0),
     );
-    let mut next_week = |size, used| plan.decide(&scene(&members(size, used), 7 * 24 * 60));
+    let mut next_week = |size, used| plan.decide(&facts(&members(size, used), 7 * 24 * 60));
     assert_eq!(next_week(1_700, 1_300), DefragStep::Idle);
     assert_eq!(next_week(1_700, 1_100), defragment(2));
     assert_eq!(next_week(1_950, 1_300), defragment(2));
@@ -144,7 +144,7 @@ fn a_defragmentation_that_did_not_shrink_the_file_is_repeated_only_if_there_is_m
 #[test]
 fn a_database_that_soon_has_free_space_again_is_left_alone_unless_it_is_full() {
     let due = |member, hours: u64| {
-        after_db_2(Ok(None)).decide(&scene(&[small(1), member, small(3)], hours * 60 + 1)) != DefragStep::Idle
+        after_db_2(Ok(None)).decide(&facts(&[small(1), member, small(3)], hours * 60 + 1)) != DefragStep::Idle
     };
     assert!(!due(large(2), 23) && due(large(2), 24));
     assert!(!due(member(2, 1_700, 1_300), 0) && due(member(2, 1_700, 1_300), 1));
@@ -153,7 +153,7 @@ fn a_database_that_soon_has_free_space_again_is_left_alone_unless_it_is_full() {
 
 #[test]
 fn a_failure_postpones_a_full_database_for_a_minute_and_others_for_an_hour() {
-    let turn = |member, minute| after_db_2(Err("EIO".into())).decide(&scene(&[small(1), member, small(3)], minute));
+    let turn = |member, minute| after_db_2(Err("EIO".into())).decide(&facts(&[small(1), member, small(3)], minute));
     assert!(turn(large(2), 59).message().contains("EIO"));
     assert_eq!(turn(large(2), 61), defragment(2));
     assert!(turn(full(member(2, 2_048, 100)), 0).message().contains("EIO"));
@@ -192,9 +192,9 @@ fn a_full_database_names_the_members_that_cannot_be_reached() {
 fn why(change: impl FnOnce(&mut [Member; 3], &mut Activity)) -> String {
     let (mut members, mut activity) = ([large(1), large(2), large(3)], Activity::default());
     change(&mut members, &mut activity);
-    match Defragmenter::default().decide(&Scene {
+    match Defragmenter::default().decide(&DefragFacts {
         activity,
-        ..scene(&members, 0)
+        ..facts(&members, 0)
     }) {
         DefragStep::Wait(why) => why,
         turn => panic!("{turn:?}"),
@@ -265,9 +265,9 @@ fn defragmentation_needs_space_for_the_copy_and_no_snapshot_in_flight() {
 fn only_a_full_database_is_defragmented_outside_of_the_window() {
     let turn = |member| {
         let (members, closed_window) = ([small(1), member, small(3)], Some("at night"));
-        Defragmenter::default().decide(&Scene {
+        Defragmenter::default().decide(&DefragFacts {
             closed_window,
-            ..scene(&members, 0)
+            ..facts(&members, 0)
         })
     };
     assert!(turn(large(2)).message().contains("window (at night)"));
@@ -295,9 +295,9 @@ fn the_largest_batch_is_measured_unless_all_the_data_fits_beside_the_heap() {
         details.heap = heap * MIB;
         details.room.memory_bytes = limit.map(|it| it * MIB);
         details.room.spare_memory_bytes = Some(20 * MIB);
-        let step = Defragmenter::default().decide(&Scene {
+        let step = Defragmenter::default().decide(&DefragFacts {
             batch,
-            ..scene(&members, 0)
+            ..facts(&members, 0)
         });
         assert!(format!("{step:?}").contains(expected), "{expected}: {step:?}");
     }

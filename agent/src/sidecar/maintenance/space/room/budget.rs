@@ -44,7 +44,9 @@ pub(crate) struct Retention {
 
 impl Retention {
     pub(crate) fn of(options: &[String], version: Option<MinorVersion>) -> Self {
-        let is_old = options.iter().any(|it| it.starts_with(OLD_CATCH_UP_ENTRIES.flag));
+        let is_old = options
+            .iter()
+            .any(|option| option.starts_with(OLD_CATCH_UP_ENTRIES.flag));
         // The bound keeps products within 64 bits. For each of these flags, 0 is the default or no limit.
         let number = |value: u64, if_zero: u64| if value == 0 { if_zero } else { value.min(1 << 30) };
         let is_3_5 = version < Some(MinorVersion(3, 6));
@@ -88,7 +90,7 @@ pub(crate) struct Measured<'a> {
 
 /// The additional resources that the Raft log needs at its full length, in bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Lack {
+pub(crate) struct Shortfall {
     /// By how much the volume has to grow.
     pub(crate) volume: Option<u64>,
     /// The memory limit that is needed.
@@ -104,32 +106,65 @@ struct Writes {
     held: u64,
 }
 
+/// The bytes that clients can still write before the quota stops them.
+#[derive(Debug, Clone, Copy)]
+struct Writable {
+    /// If the agents free space once more.
+    after_freeing: u64,
+    /// If they do not.
+    as_is: u64,
+}
+
 impl Measured<'_> {
     /// Whether the agents must stop freeing space.
     pub(super) fn is_short(&self) -> bool {
-        let (usage, writes) = (self.usage, self.writes());
-        let quota = usage.share(100);
-        // The bytes that can still be written if the agents free space once more, and if they do not.
-        let (with_room, without) = match usage.full {
-            true => (quota.saturating_add(writes.bytes_per_second * RECOVERY.as_secs()), 0),
-            false => (quota, quota.saturating_sub(usage.used)),
-        };
+        let writes = self.writes();
+        let writable = self.writable(writes);
+        self.would_outgrow_volume(writes, writable) || self.would_outgrow_memory(writes, writable)
+    }
 
+    fn writable(&self, writes: Writes) -> Writable {
+        let quota = self.usage.share(100);
+        if self.usage.full {
+            let refused_meanwhile = writes.bytes_per_second * RECOVERY.as_secs();
+            Writable {
+                after_freeing: quota.saturating_add(refused_meanwhile),
+                as_is: 0,
+            }
+        } else {
+            Writable {
+                after_freeing: quota,
+                as_is: quota.saturating_sub(self.usage.used),
+            }
+        }
+    }
+
+    fn would_outgrow_volume(&self, writes: Writes, writable: Writable) -> bool {
         let growth = self.wal_growth(writes, self.retention);
         let fills_volume = |written: u64| growth.min(written.saturating_add(WAL_FILE)) > self.free_at_quota();
         // On a volume that is too small for the quota, it is compaction that protects the disk.
-        let needs_small_file = fills_volume(without) && growth <= self.free;
-        let lacks_volume = fills_volume(with_room) && !needs_small_file;
+        let needs_small_file = fills_volume(writable.as_is) && growth <= self.free;
+        fills_volume(writable.after_freeing) && !needs_small_file
+    }
 
-        let longest = writes.bytes_per_entry * self.retention.entries();
-        let stopping_helps = writes.held.saturating_sub(2 * WAL_FILE).saturating_add(without) < longest;
-        let allowed = match self.quiet < CONTINUING {
-            true => self.memory / 2,
-            false => usable(self.memory),
+    fn would_outgrow_memory(&self, writes: Writes, writable: Writable) -> bool {
+        let full_log = writes.bytes_per_entry * self.retention.entries();
+        let log_if_stopped = writes.held.saturating_sub(2 * WAL_FILE).saturating_add(writable.as_is);
+        let log_if_freed = full_log.min(writes.held.saturating_add(writable.after_freeing));
+        let allowed = if self.writes_continue() {
+            self.memory / 2
+        } else {
+            usable(self.memory)
         };
         // A burst begins like a flood, so no forecast counts while the log is small.
         let is_large = writes.held > self.memory / 4;
-        lacks_volume || is_large && stopping_helps && longest.min(writes.held.saturating_add(with_room)) > allowed
+        let stopping_helps = log_if_stopped < full_log;
+        let exceeds_memory = log_if_freed > allowed;
+        is_large && stopping_helps && exceeds_memory
+    }
+
+    fn writes_continue(&self) -> bool {
+        self.quiet < CONTINUING
     }
 
     /// An upper bound on the bytes of the log in memory.
@@ -150,15 +185,21 @@ impl Measured<'_> {
         let small = self.index.saturating_sub(newest.first_index + usual);
         let end = newest.first_index + if self.usage.full { 0 } else { small };
         writes.held = WAL_FILE;
-        let (continues, length) = (self.quiet < CONTINUING, self.retention.entries());
         for (files, pair) in (1..).zip(self.segments.windows(2).rev()) {
-            let is_retained = pair[1].first_index + length > self.index;
-            if is_retained || continues && files <= 2 {
-                let entries = end.saturating_sub(pair[0].first_index).max(1);
-                let rate = WAL_FILE as f64 / pair[0].fill_time.as_secs_f64().max(0.1);
-                writes.bytes_per_entry = writes.bytes_per_entry.max(files * WAL_FILE / entries);
-                writes.bytes_per_second = writes.bytes_per_second.max(if continues { rate as u64 } else { 0 });
-                writes.held += WAL_FILE * u64::from(is_retained);
+            let file = &pair[0];
+            let is_retained = pair[1].first_index + self.retention.entries() > self.index;
+            let is_recent = self.writes_continue() && files <= 2;
+            if !is_retained && !is_recent {
+                continue;
+            }
+            let entries = end.saturating_sub(file.first_index).max(1);
+            writes.bytes_per_entry = writes.bytes_per_entry.max(files * WAL_FILE / entries);
+            if self.writes_continue() {
+                let rate = WAL_FILE as f64 / file.fill_time.as_secs_f64().max(0.1);
+                writes.bytes_per_second = writes.bytes_per_second.max(rate as u64);
+            }
+            if is_retained {
+                writes.held += WAL_FILE;
             }
         }
         writes
@@ -177,12 +218,13 @@ impl Measured<'_> {
         self.free.saturating_sub(growth)
     }
 
-    pub(super) fn lack(&self, retention: Retention) -> Lack {
+    pub(super) fn shortfall(&self, retention: Retention) -> Shortfall {
         let writes = self.writes();
         let growth = self.wal_growth(writes, retention);
-        Lack {
+        let memory_needed = 2 * writes.bytes_per_entry * retention.entries();
+        Shortfall {
             volume: (growth > self.free_at_quota()).then(|| growth.saturating_add(self.usage.share(100)) - self.free),
-            memory: Some(2 * writes.bytes_per_entry * retention.entries()).filter(|needed| *needed > self.memory),
+            memory: (memory_needed > self.memory).then_some(memory_needed),
         }
     }
 

@@ -13,7 +13,7 @@ use muster_api::reasons::cure::Setting;
 use muster_membership::Time;
 
 use self::budget::{Measured, Retention, WAL_FILE};
-use self::fatal::Fatal;
+use self::fatal::{Circumstances, FatalDefragmentation};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 use crate::socket::server::LauncherPhase;
@@ -34,7 +34,7 @@ pub(super) struct Room {
     /// The WAL files, and when the newest one was first seen.
     segments: Vec<Segment>,
     extended: Time,
-    fatal: Fatal,
+    fatal: FatalDefragmentation,
 }
 
 impl Room {
@@ -45,20 +45,26 @@ impl Room {
             last: None,
             segments: Vec::new(),
             extended: ctx.now(),
-            fatal: Fatal::default(),
+            fatal: FatalDefragmentation::default(),
         }
     }
 
     /// Measures, unless the database is too small for the result to matter.
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
-        let (usage, launcher) = (view.usage, self.ctx.launcher.state());
-        let memory = launcher.memory.unwrap_or(u64::MAX);
-        let starts = launcher.phase == LauncherPhase::AwaitingPlan;
-        let was_fatal = (self.fatal).holds(starts, || copies(&self.ctx.config.data_dir()), memory, usage);
-        if !usage.full && usage.size < usage.share(25).min(WAL_FILE) {
+        let usage = view.usage;
+        let launcher = self.ctx.launcher.state();
+        let memory_limit = launcher.memory.unwrap_or(u64::MAX);
+        let is_about_to_start = launcher.phase == LauncherPhase::AwaitingPlan;
+        let list_copies = || copies(&self.ctx.config.data_dir());
+        self.fatal
+            .update(is_about_to_start, list_copies, Circumstances { memory_limit, usage });
+
+        let is_small = !usage.full && usage.size < usage.share(25).min(WAL_FILE);
+        let is_due = self.last.as_ref().is_none_or(|(at, _)| view.now.since(*at) >= INTERVAL);
+        if is_small {
             self.last = None;
-        } else if self.last.as_ref().is_none_or(|(at, _)| view.now.since(*at) >= INTERVAL) {
-            match self.measure(view, memory, was_fatal) {
+        } else if is_due {
+            match self.measure(view, memory_limit) {
                 Ok(report) => self.last = Some((view.now, report)),
                 Err(error) => tracing::debug!(%error, "cannot measure the WAL"),
             }
@@ -70,11 +76,13 @@ impl Room {
         self.last.as_ref().map(|(_, report)| report)
     }
 
-    fn measure(&mut self, view: &MemberView<'_>, memory: u64, was_fatal: bool) -> anyhow::Result<RoomReport> {
+    fn measure(&mut self, view: &MemberView<'_>, memory: u64) -> anyhow::Result<RoomReport> {
         let data = self.ctx.config.data_dir();
-        let (listed, retention) = (wal::list(&data)?, Retention::of(&self.options, view.release.minor()));
+        let listed = wal::list(&data)?;
+        let retention = Retention::of(&self.options, view.release.minor());
         let on_disk = listed.len() as u64;
-        if extend(&mut self.segments, &listed, retention.entries()) {
+        let has_new_file = extend(&mut self.segments, &listed, retention.entries());
+        if has_new_file {
             self.extended = view.now;
         }
         let taken = view.usage.size + (on_disk + 1) * WAL_FILE;
@@ -82,21 +90,32 @@ impl Room {
         let measured = Measured {
             segments: &self.segments,
             on_disk,
-            index: view.observed.local.seen.as_ref().map_or(0, |(_, it)| it.applied),
+            index: view
+                .observed
+                .local
+                .seen
+                .as_ref()
+                .map_or(0, |(_, status)| status.applied),
             quiet: view.now.since(self.extended),
             usage: view.usage,
             free,
             memory,
             retention,
         };
-        Ok(message::report(&measured, was_fatal, &self.ctx.config.pod, field))
+        Ok(message::report(
+            &measured,
+            self.fatal.would_recur(),
+            &self.ctx.config.pod,
+            field,
+        ))
     }
 }
 
 /// Updates the `known` WAL files, and keeps the deleted ones that began within `entries`. Returns whether the newest has changed.
 fn extend(known: &mut Vec<Segment>, listed: &[Segment], entries: u64) -> bool {
     let start = |file: Option<&Segment>| file.map_or(0, |file| file.first_index);
-    let (oldest, is_new) = (start(listed.first()), start(known.last()) != start(listed.last()));
+    let oldest = start(listed.first());
+    let is_new = start(known.last()) != start(listed.last());
     known.retain(|file| (oldest.saturating_sub(entries)..oldest).contains(&file.first_index));
     known.extend(listed);
     is_new

@@ -7,7 +7,7 @@ use muster_membership::{ClusterId, EtcdStatus, Identity, MemberId, Time};
 
 use super::super::compaction::plan::{Compactor, Finding, Survey};
 use super::super::defrag::plan::INITIAL_DELAY;
-use super::super::defrag::step::{Activity, Batch, DefragStep, Scene};
+use super::super::defrag::step::{Activity, Batch, DefragFacts, DefragStep};
 use super::super::members::{Details, Member};
 use super::super::message::explain;
 use super::super::quota_alarm::{self, may_disarm};
@@ -60,7 +60,7 @@ impl World {
     fn defragmentation(&mut self, agent: &mut Agent) {
         let (members, mut end) = (self.members(), self.etcd.second);
         let compacts = agent.finding == Some(Finding::Full);
-        let mut scene = Scene {
+        let mut facts = DefragFacts {
             me: MemberId(self.leader as u64),
             members: &members,
             activity: Activity {
@@ -71,10 +71,10 @@ impl World {
             batch: Batch::Unmeasured,
             now: Time(end * 1_000),
         };
-        agent.step = agent.defragmenter.decide(&scene);
+        agent.step = agent.defragmenter.decide(&facts);
         if agent.step == DefragStep::Measure {
-            scene.batch = Batch::Bytes(self.etcd.copy_memory() / 2);
-            agent.step = agent.defragmenter.decide(&scene);
+            facts.batch = Batch::Bytes(self.etcd.copy_memory() / 2);
+            agent.step = agent.defragmenter.decide(&facts);
         }
         let mut after = None;
         match agent.step {
@@ -90,8 +90,8 @@ impl World {
         }
         agent
             .defragmenter
-            .record(&scene, &agent.step, Ok(after), Time(end * 1_000));
-        agent.next_turn = Some(end + agent.step.pause(scene.is_full()).as_secs());
+            .record(&facts, &agent.step, Ok(after), Time(end * 1_000));
+        agent.next_turn = Some(end + agent.step.pause(facts.is_full()).as_secs());
     }
 
     /// The leader's message in the status.

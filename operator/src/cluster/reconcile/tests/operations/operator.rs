@@ -24,7 +24,7 @@ use crate::cluster::observe::pvcs::LastPod;
 use crate::cluster::plan::healing::{HealingPlan, HealingStep};
 use crate::cluster::plan::{Plan, plan, rollback};
 use crate::cluster::status::health::HealthInput;
-use crate::cluster::status::{Outcome, render};
+use crate::cluster::status::{ReconcileOutcome, render};
 use crate::k8s::template_digest;
 use crate::pki::{CertificateState, Expiry, PodTrust};
 
@@ -38,7 +38,7 @@ impl World {
         let resolved = match existing.resolve(&observed.cluster, None) {
             Ok(resolved) => self.after_backup(&existing, resolved),
             Err(invalid) => {
-                let status = render(&observed, &Outcome::invalid(&invalid), &now);
+                let status = render(&observed, &ReconcileOutcome::invalid(&invalid), &now);
                 (self.status().conditions, self.status().reason) = (status.conditions, status.reason);
                 return;
             }
@@ -77,7 +77,7 @@ impl World {
             ..HealthInput::new(&desired, &observed, &published, &plan, self.observed.set.as_ref())
         };
         // The outcome of a paused cluster has the same health, and takes no proof of the writes.
-        let rendered = render(&observed, &Outcome::Paused(health), &now);
+        let rendered = render(&observed, &ReconcileOutcome::Paused(health), &now);
         let status = self.status();
         (status.conditions, status.reason, status.version) = (rendered.conditions, rendered.reason, rendered.version);
         status.seats.retain(|seat| !plan.cleanup.seats.contains(seat));
