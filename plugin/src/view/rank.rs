@@ -3,6 +3,8 @@
 use muster_api::Reason as R;
 use muster_api::crd::conditions::{RECONCILING, STALLED};
 use muster_api::crd::status::SeatPhase;
+use muster_api::crd::zones::SharedZone;
+use muster_api::reasons::Kind;
 
 use super::conditions::TROUBLES;
 use super::messages::Line;
@@ -27,67 +29,17 @@ pub(crate) enum Rank {
     Warning,
 }
 
-/// The reasons for which Kubernetes keeps failing to run a pod.
-const POD_FAULTS: [R; 7] = [
-    R::ContainerNotReady,
-    R::CrashLoopBackOff,
-    R::CreateContainerError,
-    R::FailedCreate,
-    R::ImagePullBackOff,
-    R::OOMKilled,
-    R::StuckTerminating,
-];
-/// The reasons that a pod also has while its PVC is being bound, or until its Secrets exist.
-const TRANSIENT: [R; 5] = [
-    R::FailedAttachVolume,
-    R::FailedCreatePodSandBox,
-    R::FailedMount,
-    R::ProvisioningFailed,
-    R::Unschedulable,
-];
-/// The reasons for which a seat cannot make progress by itself.
-const SEAT_FAULTS: [R; 15] = [
-    R::ApiServerRefused,
-    R::ApiServerSilent,
-    R::ApiServerUnreadable,
-    R::BirthRecordDamaged,
-    R::BirthRecordMissing,
-    R::CannotServe,
-    R::CorruptData,
-    R::DiskStalled,
-    R::EtcdDoesNotStart,
-    R::OlderDataPossible,
-    R::VersionMismatch,
-    R::VolumeLockFailed,
-    R::VolumeLocked,
-    R::VolumeUnreadable,
-    R::WaitingForVolume,
-];
-const CONSEQUENCES: [R; 9] = [
-    R::AwaitingMembers,
-    R::AwaitingTurn,
-    R::LearnerSlotTaken,
-    R::MembersNotReady,
-    R::NoMemberAnswers,
-    R::NoQuorum,
-    R::QuorumAtRisk,
-    R::WaitingForEtcdContainer,
-    R::WaitingForFounder,
-];
-
 /// Ranks a condition of `cluster` or the state of one of its seats.
 pub(crate) fn rank(wait: &Waiting, cluster: &str) -> Rank {
     let (state, is_seat) = (wait.state.as_str(), wait.subject != cluster);
     let blocked = [STALLED, SeatPhase::Refused.name(), SeatPhase::Lost.name()];
-    match reason(&wait.reason) {
+    match reason(&wait.reason).map(R::kind) {
         _ if blocked.contains(&state) || wait.remedy.is_some() => Rank::NeedsUser,
-        Some(R::RestoreHeldUp | R::MemberProbablyLost) => Rank::NeedsUser,
-        Some(R::HealingHeld | R::HealingScheduled | R::HealingStarted | R::ReplacingVolume) => Rank::Fault,
-        // Often the result of a pod that cannot run, whose condition then comes first.
-        Some(R::SeatsSilent) => Rank::Transient,
-        Some(reason) if TRANSIENT.contains(&reason) => Rank::Transient,
-        Some(reason) if CONSEQUENCES.contains(&reason) => Rank::Consequence,
-        Some(reason) if is_seat && SEAT_FAULTS.contains(&reason) => Rank::Fault,
+        Some(Kind::NeedsUser) => Rank::NeedsUser,
+        Some(Kind::Fault) => Rank::Fault,
+        Some(Kind::SeatFault) if is_seat => Rank::Fault,
+        Some(Kind::Transient) => Rank::Transient,
+        Some(Kind::Consequence) => Rank::Consequence,
         // The seat's agent does not answer.
         _ if is_seat && wait.reason.is_empty() => Rank::Consequence,
         _ if is_seat || state == RECONCILING => Rank::Progress,
@@ -105,9 +57,10 @@ pub(crate) fn affected_pod<'a>(reason: R, lines: &'a [Line], seats: &'a [SeatLin
         return seats.iter().rfind(shares).map(|seat| seat.name.as_str());
     }
     if reason == R::MembersShareZone {
-        // The message names a pod to move last.
-        let words = lines.iter().flat_map(|line| line.text.split([' ', ',']));
-        return words.rev().find(|word| seats.iter().any(|seat| seat.name == *word));
+        let placed = seats
+            .iter()
+            .filter_map(|seat| Some((seat.name.as_str(), seat.zone.as_deref()?)));
+        return SharedZone::find(seats.len().try_into().ok()?, &Vec::from_iter(placed))?.pod_to_move();
     }
     let of_seat = [
         R::EtcdDoesNotStart,
@@ -115,6 +68,10 @@ pub(crate) fn affected_pod<'a>(reason: R, lines: &'a [Line], seats: &'a [SeatLin
         R::MemberProbablyLost,
         R::HealingHeld,
     ];
-    let of_pod = POD_FAULTS.contains(&reason) || TRANSIENT.contains(&reason) || of_seat.contains(&reason);
-    lines.first().filter(|_| of_pod)?.pod.as_deref()
+    let is_of_kubernetes = matches!(reason.kind(), Kind::PodFault | Kind::Transient) && reason != R::SeatsSilent;
+    if is_of_kubernetes || of_seat.contains(&reason) {
+        lines.first()?.pod.as_deref()
+    } else {
+        None
+    }
 }

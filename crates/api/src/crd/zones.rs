@@ -28,8 +28,13 @@ impl<'a> SharedZone<'a> {
         })
     }
 
+    /// One of the pods that should leave the zone.
+    #[must_use]
+    pub fn pod_to_move(&self) -> Option<&'a str> {
+        self.pods.last().copied()
+    }
+
     /// The message, if the nodes of the Kubernetes cluster are in this many `zones`; `None` if there is no other zone.
-    /// The last pod that it names is one to move.
     #[must_use]
     pub fn message(&self, zones: usize) -> Option<String> {
         let moved = listed(&self.pods[self.may_stay..]);

@@ -53,13 +53,9 @@ pub(crate) async fn update(
     });
     let written = apply_status(&context.client, &cluster, ARCHIVE_MANAGER, &patch).await;
     written.map_err(ReconcileError::writing("update the condition Archiving"))?;
-    let warns = |it: &&Condition| {
-        schedules
-            .iter()
-            .filter_map(warning)
-            .any(|text| it.message.ends_with(&text))
-    };
-    if let Some(condition) = condition.as_ref().filter(warns) {
+    let has_warning =
+        most_important(&schedules).is_some_and(|(schedule, own)| own.status == "True" && warning(schedule).is_some());
+    if has_warning && let Some(condition) = &condition {
         let event = event(EventType::Warning, Reason::ArchiveWindowLarge, &condition.message);
         context.events.publish(&cluster, &[event]).await;
     }
@@ -80,17 +76,29 @@ fn event_type(condition: &Condition) -> Option<EventType> {
 }
 
 /// The most important of the schedules' conditions: failing, then starting, running with a warning, running, and stopped on purpose.
+fn most_important(schedules: &[EtcdBackupSchedule]) -> Option<(&EtcdBackupSchedule, &Condition)> {
+    let present = schedules
+        .iter()
+        .filter(|schedule| schedule.metadata.deletion_timestamp.is_none());
+    let conditions = present.filter_map(|schedule| Some((schedule, stored(schedule)?)));
+    conditions.min_by_key(|(schedule, condition)| {
+        let is_quiet = warning(schedule).is_none();
+        (
+            !is_failing(condition),
+            !reports_start(condition),
+            condition.status != "True",
+            is_quiet,
+        )
+    })
+}
+
+/// The cluster's condition.
 pub(super) fn of_schedules(
     schedules: &[EtcdBackupSchedule],
     before: Option<&Condition>,
     now: Timestamp,
 ) -> Option<Condition> {
-    let present = schedules.iter().filter(|it| it.metadata.deletion_timestamp.is_none());
-    let conditions = present.filter_map(|schedule| Some((schedule, stored(schedule)?)));
-    let (schedule, condition) = conditions.min_by_key(|(schedule, it)| {
-        let is_quiet = warning(schedule).is_none();
-        (!is_failing(it), !reports_start(it), it.status != "True", is_quiet)
-    })?;
+    let (schedule, condition) = most_important(schedules)?;
     let before = before.filter(|before| before.status == condition.status);
     Some(Condition {
         message: format!("EtcdBackupSchedule {}: {}", schedule.name_any(), condition.message),

@@ -4,9 +4,11 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
+use kube::api::ListParams;
 use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
 use muster_api::Reason;
+use muster_api::crd::backup::EtcdBackup;
 use muster_api::crd::backup::EtcdBackupStatus;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::cluster::EtcdCluster;
@@ -20,14 +22,10 @@ use crate::k8s::decode;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::events::event;
 use crate::k8s::patch::apply_status;
+use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
 pub(crate) mod schedules;
-
-/// Separates the message about a blocked schedule from that about a failed backup.
-const ALSO: &str = " Before that, ";
-/// The phrase that marks the message about a backup that no quorum confirmed.
-const DOUBTFUL: &str = "is doubtful";
 
 /// Reports the result of a backup on its cluster, if the cluster still exists.
 ///
@@ -127,7 +125,14 @@ pub(super) async fn blocked(
         return Ok(());
     }
     let schedules = schedules::schedules(context, namespace, &cluster.name_any()).await?;
-    let condition = with_schedules(&cluster, &schedules, &Time(Timestamp::now()));
+    let was_blocked = before.is_some_and(|before| before.reason == Reason::ScheduleBlocked.name());
+    let is_corrected = was_blocked && schedules.iter().find_map(schedules::blocked).is_none();
+    let ended = if is_corrected {
+        last_ended(context, namespace, &cluster.name_any()).await?
+    } else {
+        None
+    };
+    let condition = with_schedules(&cluster, &schedules, ended, &Time(Timestamp::now()));
     if condition.as_ref().map(|condition| &condition.message) == before.map(|before| &before.message) {
         return Ok(());
     }
@@ -140,26 +145,55 @@ pub(super) async fn blocked(
     Ok(())
 }
 
-/// The condition of a cluster with these active schedules. The message about a blocked schedule retains an earlier
-/// backup failure, so that correcting the schedule does not hide that failure.
-fn with_schedules(cluster: &EtcdCluster, schedules: &[EtcdBackupSchedule], now: &Time) -> Option<Condition> {
-    let before = previous(cluster, BACKED_UP);
-    let was = |reason: Reason| before.filter(|before| before.reason == reason.name());
-    let failed = was(Reason::BackupFailed).or(was(Reason::SnapshotDoubtful));
-    let carried = was(Reason::ScheduleBlocked).and_then(|before| Some(before.message.split_once(ALSO)?.1));
-    let failed = failed.map(|failed| failed.message.as_str()).or(carried);
+/// The name and the status of the cluster's EtcdBackup that finished last.
+async fn last_ended(
+    context: &Context,
+    namespace: &str,
+    cluster: &str,
+) -> Result<Option<(String, EtcdBackupStatus)>, ReconcileError> {
+    let backups = decode::objects::<EtcdBackup>(&context.client, namespace);
+    let all = ListParams::default();
+    let ended = response_limits::list(&backups, &all, |backup| {
+        let backup = backup.into_inner();
+        let status = decode::decode::<EtcdBackupStatus>("status", &backup.data["status"]).ok()?;
+        let counts = backup.data["spec"]["clusterName"] == cluster && status.completed_at.is_some();
+        counts.then(|| (backup.name_any(), status))
+    });
+    let ended = ended.await.map_err(ReconcileError::reading("EtcdBackups"))?;
+    Ok(ended.into_iter().max_by_key(|(_, status)| status.completed_at.clone()))
+}
+
+/// The condition of a cluster with these active schedules. Once none is blocked any more, a failure of the `last_ended` backup
+/// shows again.
+fn with_schedules(
+    cluster: &EtcdCluster,
+    schedules: &[EtcdBackupSchedule],
+    last_ended: Option<(String, EtcdBackupStatus)>,
+    now: &Time,
+) -> Option<Condition> {
     let last = cluster.status.as_ref().and_then(|status| status.last_backup.as_ref());
-    let bad = |reason, message: String| Finding::new(BACKED_UP, false, reason, message);
-    let finding = match (schedules.iter().find_map(schedules::blocked), failed) {
-        (Some(why), Some(failed)) => bad(Reason::ScheduleBlocked, format!("{why}{ALSO}{failed}")),
-        (Some(why), None) => bad(Reason::ScheduleBlocked, format!("{why} {}", good(last))),
-        (None, _) if was(Reason::ScheduleBlocked).is_none() => return before.cloned(),
-        (None, Some(failed)) if failed.contains(DOUBTFUL) => bad(Reason::SnapshotDoubtful, failed.to_owned()),
-        (None, Some(failed)) => bad(Reason::BackupFailed, failed.to_owned()),
-        (None, None) => match schedules.iter().find_map(schedules::complaint) {
-            Some((reason, why)) => bad(reason, format!("{why} {}", good(last))),
-            None => Finding::new(BACKED_UP, true, Reason::BackedUp, good(Some(last?))),
-        },
+    let bad = |reason, why: String| Finding::new(BACKED_UP, false, reason, format!("{why} {}", good(last)));
+    if let Some(why) = schedules.iter().find_map(schedules::blocked) {
+        return Some(bad(Reason::ScheduleBlocked, why).condition(cluster, now));
+    }
+    let before = previous(cluster, BACKED_UP)?;
+    if before.reason != Reason::ScheduleBlocked.name() {
+        return Some(before.clone());
+    }
+    if let Some((name, status)) = &last_ended
+        && (status.snapshot.is_none() || is_doubtful(status))
+    {
+        let (condition, _) = EndedBackup {
+            name,
+            status,
+            complaint: None,
+        }
+        .outcome(cluster, now);
+        return Some(condition);
+    }
+    let finding = match schedules.iter().find_map(schedules::complaint) {
+        Some((reason, why)) => bad(reason, why),
+        None => Finding::new(BACKED_UP, true, Reason::BackedUp, good(Some(last?))),
     };
     Some(finding.condition(cluster, now))
 }
@@ -238,7 +272,7 @@ impl EndedBackup<'_> {
             }
             (None, _) => {
                 let why = status.message.as_deref().unwrap_or_default();
-                let outcome = if is_doubtful(status) { DOUBTFUL } else { "failed" };
+                let outcome = if is_doubtful(status) { "is doubtful" } else { "failed" };
                 let message = format!("EtcdBackup {name} {outcome}: {why} {good}");
                 Finding::new(BACKED_UP, false, failure(status), message)
             }
@@ -346,6 +380,7 @@ mod tests {
         let now = Time(Timestamp::UNIX_EPOCH);
         let mut blocked = crate::backup::tests::schedule();
         blocked.status = Some(EtcdBackupScheduleStatus {
+            reason: Some("ScheduleBlocked".into()),
             message: Some(format!("{}PVC backups does not exist.", schedules::BLOCKED)),
             ..EtcdBackupScheduleStatus::default()
         });
@@ -363,7 +398,7 @@ mod tests {
                 cluster
             };
             let schedules = std::slice::from_ref(&blocked);
-            let during = with_schedules(&with(&before), schedules, &now);
+            let during = with_schedules(&with(&before), schedules, None, &now);
             let said = during.clone().unwrap();
             assert_eq!(
                 (said.status.as_str(), said.reason.as_str()),
@@ -371,8 +406,13 @@ mod tests {
             );
             let cause = "EtcdBackupSchedule nightly cannot start backups: PVC backups does not exist.";
             assert!(said.message.starts_with(cause), "{said:?}");
-            assert_eq!(with_schedules(&with(&during), schedules, &now), during, "it is stable");
-            assert_eq!(with_schedules(&with(&during), &[], &now), before);
+            assert_eq!(
+                with_schedules(&with(&during), schedules, None, &now),
+                during,
+                "it is stable"
+            );
+            let ended = backup.map(|backup| ("b".to_owned(), backup.clone()));
+            assert_eq!(with_schedules(&with(&during), &[], ended, &now), before);
         }
     }
 

@@ -14,8 +14,6 @@ use crate::runtime::context::Context;
 
 /// The prefix of a blocked schedule's message, by which that state is recognized.
 pub(crate) const BLOCKED: &str = "Backups cannot be scheduled: ";
-/// The phrase by which the message of an overdue schedule is recognized.
-pub(crate) const LATE: &str = "has begun no backup in time";
 
 /// Lists the cluster's schedules that are not suspended, sorted by name.
 ///
@@ -76,9 +74,24 @@ pub(crate) async fn patch_status(
     }
 }
 
+/// Whether a schedule with this reason in its status needs a correction before it produces backups.
+pub(crate) fn blocks_schedule(reason: &str) -> bool {
+    let blocking = [
+        Reason::ForeignObject,
+        Reason::InvalidBackup,
+        Reason::RefusedByKubernetes,
+        Reason::ScheduleBlocked,
+    ];
+    blocking.map(Reason::name).contains(&reason)
+}
+
 /// The message about a schedule that cannot start backups.
 pub(crate) fn blocked(schedule: &EtcdBackupSchedule) -> Option<String> {
-    let why = schedule.status.as_ref()?.message.as_ref()?.strip_prefix(BLOCKED)?;
+    let status = schedule.status.as_ref()?;
+    if !blocks_schedule(status.reason.as_deref()?) {
+        return None;
+    }
+    let why = status.message.as_ref()?.trim_start_matches(BLOCKED);
     Some(format!(
         "EtcdBackupSchedule {} cannot start backups: {why}",
         schedule.name_any()
@@ -92,7 +105,8 @@ pub(super) fn complaint(schedule: &EtcdBackupSchedule) -> Option<(Reason, String
         return Some((Reason::ScheduleBlocked, blocked));
     }
     let status = schedule.status.as_ref()?;
-    let late = status.message.as_ref().filter(|message| message.contains(LATE));
+    let is_late = status.reason.as_deref() == Some(Reason::BackupOverdue.name());
+    let late = if is_late { status.message.as_ref() } else { None };
     let why = status.last_failure.as_ref().or(late)?;
     let name = schedule.name_any();
     let message = format!("EtcdBackupSchedule {name} is not producing backups: {why}");

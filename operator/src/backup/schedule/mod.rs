@@ -83,7 +83,7 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ne
     };
     let cause = cause.or(refusal.map(|message| BackupCause::new(Reason::RefusedByKubernetes, message)));
     let (reason, message) = cause.map(|cause| (cause.reason, cause.message)).unzip();
-    let is_blocked = message.as_ref().is_some_and(|message| message.starts_with(BLOCKED));
+    let is_blocked = reason.as_deref().is_some_and(schedules::blocks_schedule);
     let mut next = if is_blocked { Next::refused() } else { next }.within(poll.after);
     next.refused |= poll.refused;
     let mut status = json!({});

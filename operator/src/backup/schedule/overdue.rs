@@ -13,7 +13,6 @@ use muster_api::values::cron::CronTime;
 use muster_api::values::time;
 
 use crate::backup::job::observe::JobView;
-use crate::backup::report::schedules::LATE;
 use crate::runtime::retry::Next;
 
 /// The bounds, in seconds, of a backup's grace period. Within them, it equals the schedule's interval.
@@ -48,7 +47,7 @@ pub(super) fn check(schedule: &EtcdBackupSchedule, cron_job: &ObjectMeta, now: T
     let message = || {
         let name = schedule.name_any();
         format!(
-            "EtcdBackupSchedule {name} {LATE}: a successful backup was due by {due:.0}. Check `kubectl describe \
+            "EtcdBackupSchedule {name} has begun no backup in time: a successful backup was due by {due:.0}. Check `kubectl describe \
              cronjob {name}`."
         )
     };
