@@ -90,12 +90,9 @@ generate: ## write deploy/ (the CRDs, the manifests, the chart's data files) and
 	target/debug/muster-operator generate --dir deploy
 
 .PHONY: golden
-golden: ## regenerate the golden files of the core, slow disks, certificates, statuses and the plugin; review the diff before you commit it
-	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-membership --test decisions golden
-	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-agent --lib slow_disk
-	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-operator --lib -- stories golden_statuses
-	UPDATE_GOLDEN=1 cargo test --locked -q -p muster-plugin --bins
-	git diff --stat -- crates/membership/tests/golden agent/src/sidecar/maintenance/slow_disk/golden operator/src/pki/rotation/golden tests/deploy/gitops/golden plugin/tests/golden
+golden: ## regenerate all golden files, by running the product's unit tests; review the diff before you commit it
+	UPDATE_GOLDEN=1 cargo test --locked -q
+	git diff --stat
 
 ##@ Checks that change no file
 
@@ -154,6 +151,10 @@ verify-workflows:
 deny: ## check the dependencies' licences, versions and advisories against deny.toml (CHECKS=; needs cargo-deny)
 	@command -v cargo-deny >/dev/null || { echo "cargo-deny is missing: cargo install --locked cargo-deny" >&2; exit 1; }
 	cargo deny --workspace --locked check $(CHECKS)
+
+.PHONY: audit-age
+audit-age: ## check the program age, which the backup image ships, for known vulnerabilities (needs the network)
+	go run golang.org/x/vuln/cmd/govulncheck@latest -mode=binary "$$(hack/age.sh)"
 
 ##@ Tests
 

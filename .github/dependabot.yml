@@ -1,4 +1,4 @@
-# The Go modules are left out: they pin the etcd and Kubernetes versions that the tests run, and none of them is shipped.
+# The tests' Go modules are left out: they pin the etcd and Kubernetes versions that the tests run, and none of them is shipped.
 version: 2
 updates:
   - package-ecosystem: cargo
@@ -9,6 +9,9 @@ updates:
         patterns: ["kube*", k8s-openapi]
       compatible:
         update-types: [minor, patch]
+  - package-ecosystem: gomod
+    directory: /images/age
+    schedule: {interval: weekly}
   - package-ecosystem: github-actions
     directories: [/, "/.github/actions/*"]
     schedule: {interval: weekly}

@@ -4,4 +4,5 @@ set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-go_program age v1.3.2 filippo.io/age/cmd/age-keygen filippo.io/age/cmd/age
+version=$(sed -n 's|.*filippo.io/age \(v[^ ]*\).*|\1|p' "$ROOT/images/age/go.mod")
+go_program age "$version" filippo.io/age/cmd/age-keygen filippo.io/age/cmd/age

@@ -35,3 +35,20 @@ impl EtcdVersion {
         self.storage > Some(MinorVersion(3, 5))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use muster_api::values::version::{LIMIT, MINIMUM};
+    use muster_membership::leader_change::TESTED;
+
+    #[test]
+    fn assisted_leader_changes_are_tested_with_every_supported_minor_version() {
+        let supported: Vec<_> = (MINIMUM.minor..LIMIT.minor)
+            .map(|minor| (MINIMUM.major, minor))
+            .collect();
+        assert_eq!(
+            supported, TESTED,
+            "check the new version's peer protocol, and add it to TESTED"
+        );
+    }
+}

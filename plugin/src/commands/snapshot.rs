@@ -11,7 +11,7 @@ use clap::Args;
 use etcd_client::{Client, GetOptions};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use muster_api::Names;
+use muster_api::{Names, Reason};
 
 use self::file::SnapshotFile;
 use self::progress::TransferProgress;
@@ -20,8 +20,9 @@ use crate::etcd::{EndpointStatus, all_figures};
 use crate::forward;
 use crate::kubectl::Kubectl;
 use crate::kubernetes::ApiAccess;
-use crate::objects::running_pods;
+use crate::objects::{is_ready, running_pods};
 use crate::output::print;
+use crate::release::any_cluster;
 use crate::text::bytes;
 
 /// Timeout for each message from etcd.
@@ -64,14 +65,39 @@ pub(super) async fn source(kubernetes: &ApiAccess, names: &Names) -> Result<Pod>
     let pods = running_pods(kubernetes, names).await?;
     let named: Vec<_> = pods.iter().map(ResourceExt::name_any).collect();
     let answers = all_figures(kubernetes, named.iter().map(String::as_str)).await;
-    let chosen = choose(names, answers, &kubernetes.kubectl)?;
+    let mut suspect: Vec<_> = pods
+        .iter()
+        .filter(|pod| !is_ready(pod))
+        .map(ResourceExt::name_any)
+        .collect();
+    suspect.extend(with_hung_disks(kubernetes, names).await);
+    let chosen = choose(names, answers, &suspect, &kubernetes.kubectl)?;
     let mut pods = pods.into_iter();
     pods.find(|pod| pod.name_any() == chosen)
         .context("the pod no longer exists")
 }
 
-/// Chooses a member whose data is not corrupt. A follower is preferred, to keep load off the leader.
-fn choose(names: &Names, answers: Vec<(String, Result<EndpointStatus>)>, kubectl: &Kubectl) -> Result<String> {
+/// The pods whose agents report a hung disk. In an idle cluster they stay ready. A snapshot must also work without these reports.
+async fn with_hung_disks(kubernetes: &ApiAccess, names: &Names) -> Vec<String> {
+    let status = any_cluster(kubernetes, names.cluster())
+        .await
+        .ok()
+        .and_then(|cluster| cluster.status);
+    let seats = status.unwrap_or_default().seats.into_iter();
+    seats
+        .filter(|seat| seat.reason == Reason::DiskStalled.name())
+        .map(|seat| seat.name)
+        .collect()
+}
+
+/// Chooses a member whose data is not corrupt. A follower is preferred, to keep load off the leader, unless it is `suspect`:
+/// one whose disk hangs still responds.
+fn choose(
+    names: &Names,
+    answers: Vec<(String, Result<EndpointStatus>)>,
+    suspect: &[String],
+    kubectl: &Kubectl,
+) -> Result<String> {
     let members: Vec<_> = answers.iter().flat_map(|(_, answer)| answer).collect();
     let corrupt = corrupt(&members).with_context(|| {
         format!(
@@ -87,12 +113,11 @@ fn choose(names: &Names, answers: Vec<(String, Result<EndpointStatus>)>, kubectl
         match answer {
             Ok(figures) if figures.learner => refusals.push(format!("{name} is a learner")),
             Ok(figures) if corrupt.contains(&figures.member_id) => refusals.push(format!("{name} has corrupt data")),
-            Ok(figures) => voters.push((figures.leads(), name)),
+            Ok(figures) => voters.push(((suspect.contains(&name), figures.leads()), name)),
             Err(error) => refusals.push(format!("{error:#}")),
         }
     }
-    // Ready pods come first, and a member with a hung disk still responds.
-    match voters.into_iter().min_by_key(|(leads, _)| *leads) {
+    match voters.into_iter().min_by_key(|(drawbacks, _)| *drawbacks) {
         Some((_, chosen)) => Ok(chosen),
         None => bail!("no member of {names} can provide a snapshot: {}", refusals.join("; ")),
     }
@@ -127,6 +152,18 @@ mod tests {
     use crate::view::tests::figures;
 
     #[test]
+    fn a_ready_leader_goes_before_a_follower_that_is_not_ready() {
+        let answers = [1, 0].map(|seat| (format!("db-{seat}"), Ok(figures(seat, 1))));
+        let chosen = choose(
+            &Names::new("db"),
+            answers.into(),
+            &["db-0".into()],
+            &Kubectl::new("apps"),
+        );
+        assert_eq!(chosen.unwrap(), "db-1");
+    }
+
+    #[test]
     fn a_snapshot_comes_from_a_follower_that_is_not_corrupt() {
         // Seat 1 is the leader.
         let chosen = |errors: &[&str]| {
@@ -140,7 +177,7 @@ mod tests {
                     }),
                 )
             });
-            choose(&Names::new("db"), answers.into(), &Kubectl::new("apps"))
+            choose(&Names::new("db"), answers.into(), &[], &Kubectl::new("apps"))
         };
         assert_eq!(chosen(&[]).unwrap(), "db-0");
         assert_eq!(chosen(&["memberID:160 alarm:CORRUPT "]).unwrap(), "db-2");

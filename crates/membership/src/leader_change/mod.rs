@@ -22,7 +22,7 @@ use crate::types::{ClusterId, EtcdStatus, Identity, MemberId, MemberList};
 mod tests;
 
 /// The etcd versions whose peer protocol is tested, as major and minor.
-const TESTED: [(u32, u32); 3] = [(3, 5), (3, 6), (3, 7)];
+pub const TESTED: [(u32, u32); 3] = [(3, 5), (3, 6), (3, 7)];
 
 /// The reason why no message is sent.
 pub type Refusal = &'static str;

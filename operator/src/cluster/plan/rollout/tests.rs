@@ -127,6 +127,16 @@ fn nothing_is_replaced_while_another_pod_is_down() {
 }
 
 #[test]
+fn nothing_is_replaced_while_the_disk_of_a_ready_pod_hangs() {
+    let pods = pods(&["old", "old", "new"]);
+    let members = voters(3);
+    let mut rollout = rollout(&pods, &members);
+    assert_eq!(next(&rollout), Some(1));
+    rollout.hung.insert(2);
+    assert_eq!(next(&rollout), None);
+}
+
+#[test]
 fn a_member_that_works_keeps_its_pod_while_a_new_one_could_not_read_its_data() {
     let (mut pods, members) = (pods(&["old", "old", "old"]), voters(3));
     for replaced in [None, Some(0)] {
