@@ -33,7 +33,7 @@ install_operator() {
 	}
 	# The scenarios' faults look at every operator pod, including one that is still terminating.
 	await 60 "earlier operator pods to terminate" one_operator
-	await 30 "the CRDs" k get etcdclusters,etcdbackups,etcdbackupschedules --all-namespaces
+	await 30 "the CRDs" k get etcdclusters.etcd.etcd.io,etcdbackups.etcd.etcd.io,etcdbackupschedules.etcd.etcd.io --all-namespaces
 }
 
 # The test cluster checks changes of owners as OpenShift does. Without admission policies, that takes the plain verb: see

@@ -36,7 +36,7 @@ settled() {
 watch_until() {
 	local start=$SECONDS objects now line
 	while :; do
-		if objects=$(kd get "etcdcluster/$NAME" "statefulset/$NAME" -o json 2>/dev/null); then
+		if objects=$(kd get "etcdcluster.etcd.etcd.io/$NAME" "statefulset/$NAME" -o json 2>/dev/null); then
 			now=$(agents <<<"$objects")
 			while IFS= read -r line; do
 				[[ -z $line ]] || grep -qxF -- "$line" <<<"$shown" || printf '%4d s  %s\n' $((SECONDS - start)) "$line"
@@ -45,7 +45,7 @@ watch_until() {
 			if settled "$1" <<<"$objects"; then break; fi
 		fi
 		if ((SECONDS - start >= DEADLINE)); then
-			kd get etcdcluster,statefulset,pods -o wide >&2 || true
+			kd get etcdcluster.etcd.etcd.io,statefulset,pods -o wide >&2 || true
 			kd get events --sort-by .lastTimestamp 2>/dev/null | tail -n 15 >&2 || true
 			die "after $DEADLINE s the cluster does not have $1 voters; it is left running for inspection"
 		fi
@@ -96,7 +96,7 @@ scale_statefulset() {
 	show exec "$NAME-0" -c etcd -- etcdctl member list
 	scale_operator 1
 	say "waiting for the operator to adopt that size"
-	kd wait "etcdcluster/$NAME" --for='jsonpath={.spec.size}=3' --timeout="${DEADLINE}s" >/dev/null
+	kd wait "etcdcluster.etcd.etcd.io/$NAME" --for='jsonpath={.spec.size}=3' --timeout="${DEADLINE}s" >/dev/null
 }
 
 # It runs in a subshell, so that its trap does not replace the caller's.
@@ -104,7 +104,7 @@ show_scaling() (
 	work=$(mktemp -d) prefix=demo/$(date +%s)/ shown=''
 	trap 'rm -f "$work/writing"; scale_operator 1; wait; rm -rf "$work"' EXIT
 	stage "creating an etcd cluster of 3. Each pod's agent adds its own member as a learner, which votes once it has the data"
-	! kd get "etcdcluster/$NAME" >/dev/null 2>&1 ||
+	! kd get "etcdcluster.etcd.etcd.io/$NAME" >/dev/null 2>&1 ||
 		say "an earlier run's cluster is reused. A pod that returns to its old volume sets that data aside, and joins as a new member"
 	say "the lines below are from the agents; seat N is the place of the pod $NAME-N"
 	command_line "$KUBECTL apply -f $SAMPLE"
@@ -114,7 +114,7 @@ show_scaling() (
 	say "from now on, a client keeps writing through $NAME-0"
 	touch "$work"/{writing,acknowledged,failed}
 	write_keys &
-	show scale etcdcluster "$NAME" --replicas=5
+	show scale etcdcluster.etcd.etcd.io "$NAME" --replicas=5
 	watch_until 5
 	scale_statefulset
 	rm "$work/writing"
@@ -125,11 +125,11 @@ show_scaling() (
 
 things_to_try() {
 	cat <<TEXT
-  $KUBECTL get etcdcluster,statefulset,pods,pvc
-  $KUBECTL get etcdcluster $NAME -o yaml      # members, seats and conditions
+  $KUBECTL get etcdcluster.etcd.etcd.io,statefulset,pods,pvc
+  $KUBECTL get etcdcluster.etcd.etcd.io $NAME -o yaml      # members, seats and conditions
   $KUBECTL exec $NAME-0 -c etcd -- etcdctl member list -w table
   $KUBECTL logs $NAME-1 -c agent              # the agent's decisions
-  $KUBECTL scale etcdcluster $NAME --replicas=1
+  $KUBECTL scale etcdcluster.etcd.etcd.io $NAME --replicas=1
   $KUBECTL delete pod $NAME-0                 # it returns as the same member
 TEXT
 }

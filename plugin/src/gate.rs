@@ -66,9 +66,12 @@ pub(crate) fn permit(
         let scaled = if look.cluster.spec.is_release {
             "scale statefulset"
         } else {
-            "scale etcdcluster"
+            "scale etcdcluster.etcd.etcd.io"
         };
-        let command = |arguments: &str| look.kubectl.command(&arguments.replace("scale etcdcluster", scaled));
+        let command = |arguments: &str| {
+            look.kubectl
+                .command(&arguments.replace("scale etcdcluster.etcd.etcd.io", scaled))
+        };
         let advice = copies.advice(&hold, &|arguments| format!("`{}`", command(arguments)));
         anyhow!("{}. {}", copies.cause(&hold), advice.trim_end_matches('.'))
     })

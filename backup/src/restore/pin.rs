@@ -81,7 +81,7 @@ fn question(source: &SnapshotSource, own: &str, last: &SavedSnapshot, is_of_char
         format!(
             "For the cluster's own data, re-create the EtcdCluster with only its own store, latestOf: {own} and until: {{end: true}} \
              there. To restore the named source every time, give the following annotation the value any. To restore it this time, run \
-             `kubectl --namespace {namespace} annotate --overwrite etcdcluster {name} {RESTORE_INSTEAD_OF}={key}`"
+             `kubectl --namespace {namespace} annotate --overwrite etcdcluster.etcd.etcd.io {name} {RESTORE_INSTEAD_OF}={key}`"
         )
     };
     let comparison = if source.taken_at.as_deref().and_then(time::parse) > time::parse(taken_at) {

@@ -396,7 +396,7 @@ impl Step {
             }
             Self::Replace(seat) => format!("muster replace {name} {seat}"),
             Self::Restart => format!("rollout restart statefulset {name}"),
-            Self::Scale(size) => format!("scale etcdcluster {name} --replicas={size}"),
+            Self::Scale(size) => format!("scale etcdcluster.etcd.etcd.io {name} --replicas={size}"),
             Self::AwaitGone(seats) => format!("wait pod {} --for=delete --timeout=10m", list("", seats)),
         };
         Some(format!("kubectl {arguments} -n {namespace}"))

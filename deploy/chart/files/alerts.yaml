@@ -360,7 +360,7 @@ groups:
     annotations:
       summary: An etcd cluster has lost quorum.
       description: >-
-        {{ $value }} EtcdCluster(s) have lost quorum and cannot accept writes. List them with: kubectl get etcdcluster
+        {{ $value }} EtcdCluster(s) have lost quorum and cannot accept writes. List them with: kubectl get etcdcluster.etcd.etcd.io
         --all-namespaces
       failure_mode: Quorum is lost
       runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
@@ -373,7 +373,7 @@ groups:
     annotations:
       summary: An EtcdCluster needs manual intervention.
       description: >-
-        {{ $value }} EtcdCluster(s) are Stalled with reason {{ $labels.reason }}. List them with: kubectl get etcdcluster
+        {{ $value }} EtcdCluster(s) are Stalled with reason {{ $labels.reason }}. List them with: kubectl get etcdcluster.etcd.etcd.io
         --all-namespaces
       failure_mode: The spec is invalid
       runbook: docs/troubleshooting/failure-modes.md#the-spec-is-invalid
@@ -386,7 +386,7 @@ groups:
     annotations:
       summary: An EtcdCluster is degraded.
       description: >-
-        {{ $value }} EtcdCluster(s) are Degraded with reason {{ $labels.reason }}. List them with: kubectl get etcdcluster
+        {{ $value }} EtcdCluster(s) are Degraded with reason {{ $labels.reason }}. List them with: kubectl get etcdcluster.etcd.etcd.io
         --all-namespaces
       failure_mode: A pod does not run
       runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
@@ -476,7 +476,7 @@ groups:
       summary: etcd backups are failing.
       description: >-
         The latest backup of {{ $value }} EtcdCluster(s) failed or is overdue, and none has succeeded for an hour. Find the
-        cause with: kubectl get etcdbackups,etcdbackupschedules --all-namespaces
+        cause with: kubectl get etcdbackups.etcd.etcd.io,etcdbackupschedules.etcd.etcd.io --all-namespaces
       failure_mode: A backup fails
       runbook: docs/troubleshooting/failure-modes.md#a-backup-fails
 

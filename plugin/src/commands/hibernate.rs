@@ -14,7 +14,7 @@ use crate::output::print;
 
 /// Stop all pods of a cluster and keep its data
 ///
-/// Equivalent to `kubectl scale etcdcluster NAME --replicas=0`, but also records the size for `kubectl muster wake`. A
+/// Equivalent to `kubectl scale etcdcluster.etcd.etcd.io NAME --replicas=0`, but also records the size for `kubectl muster wake`. A
 /// cluster with ephemeral storage is refused, because it would lose its data.
 #[derive(Debug, Args)]
 #[command(after_help = "\

@@ -47,8 +47,8 @@ test_empty_cluster() {
 	refused "make clean-up CONTEXT=$context" guest deploy PULL_SECRET=
 	kubectl -n theirs apply -f deploy/samples/minimal.yaml
 	guest clean-up
-	same "what is in another namespace" EtcdCluster "$(kubectl -n theirs get etcdclusters,statefulsets -o 'jsonpath={.items[*].kind}')"
-	kubectl -n theirs delete etcdclusters --all
+	same "what is in another namespace" EtcdCluster "$(kubectl -n theirs get etcdclusters.etcd.etcd.io,statefulsets -o 'jsonpath={.items[*].kind}')"
+	kubectl -n theirs delete etcdclusters.etcd.etcd.io --all
 	guest clean-up
 	unchanged "make demo"
 }

@@ -12,7 +12,7 @@ RELEASE=out/release
 etcdctl() { kubectl -n "$1" exec etcd-0 -c etcd -- etcdctl "${@:2}"; }
 
 has_members() {
-	kubectl -n "$1" get etcdcluster etcd -o json |
+	kubectl -n "$1" get etcdcluster.etcd.etcd.io etcd -o json |
 		jq -e --argjson size "$2" '.status | .phase == "Ready" and .readyReplicas == $size and .replicas == $size' &&
 		etcdctl "$1" member list -w json | jq -e --argjson size "$2" '.members | length == $size and all(.isLearner | not)'
 }
@@ -26,7 +26,7 @@ create_and_scale() {
 	await 180 "3 members in $1" has_members "$1" 3
 	etcdctl "$1" put key "$1"
 	for size in 5 3; do
-		kubectl -n "$1" scale etcdcluster etcd --replicas="$size"
+		kubectl -n "$1" scale etcdcluster.etcd.etcd.io etcd --replicas="$size"
 		await 180 "$size members in $1" has_members "$1" "$size"
 	done
 	same "the key" "$1" "$(etcdctl "$1" get key --print-value-only)"
@@ -117,7 +117,7 @@ test_release() {
 	stage "install.yaml takes over the cluster that was left without an operator"
 	kubectl apply --server-side -f "$RELEASE/install.yaml"
 	kubectl -n muster-system patch deployment muster-operator --patch '{"spec":{"template":{"spec":{"imagePullSecrets":[{"name":"registry"}]}}}}'
-	kubectl -n deployed scale etcdcluster etcd --replicas=1
+	kubectl -n deployed scale etcdcluster.etcd.etcd.io etcd --replicas=1
 	await 180 "1 member in deployed" has_members deployed 1
 	tar -xzf "$RELEASE/kubectl-muster-linux-$(go env GOARCH).tar.gz" -C "$work"
 	"$work/kubectl-muster" -n deployed status etcd
@@ -165,7 +165,7 @@ test_etcd_chart() {
 }
 
 test_helm() {
-	kubectl delete etcdclusters --all --all-namespaces
+	kubectl delete etcdclusters.etcd.etcd.io --all --all-namespaces
 	kubectl delete -f "$RELEASE/crd.yaml"
 	test_etcd_chart
 	"$helm" install muster "oci://$REGISTRY/charts/muster" --version "$VERSION" --namespace muster-system \

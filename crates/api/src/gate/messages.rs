@@ -79,7 +79,10 @@ impl Copies {
                 return format!("The other members have the data, so move {pod} to a new volume: {command}.");
             }
             Remedy::ScaleUp => {
-                let command = kubectl(&format!("scale etcdcluster {} --replicas={SPARE_ONE}", self.names));
+                let command = kubectl(&format!(
+                    "scale etcdcluster.etcd.etcd.io {} --replicas={SPARE_ONE}",
+                    self.names
+                ));
                 format!("To keep it, scale up first, and back down once the pod is replaced: {command}.")
             }
             Remedy::Repair => {

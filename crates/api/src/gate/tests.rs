@@ -132,7 +132,7 @@ impl World {
             let command = message.rsplit_once("kubectl ").expect(&message).1.trim_end_matches('.');
             match command.strip_prefix("delete pod db-") {
                 Some(seat) => self.end_pod(seat.parse().unwrap()),
-                None if command == "scale etcdcluster db --replicas=3" => self.places.resize(3, WHOLE),
+                None if command == "scale etcdcluster.etcd.etcd.io db --replicas=3" => self.places.resize(3, WHOLE),
                 None => panic!("{message}"),
             }
         }

@@ -120,7 +120,7 @@ impl Target<'_> {
         Ok(found.map_err(ReconcileError::reading("Secret"))?.is_none().then(|| {
             format!(
                 "{missing} Secret {authority} is missing too. Restore it from a copy, or rotate the CA now: `kubectl \
-                 annotate --overwrite etcdcluster {} -n {} {RENEW_AUTHORITY}=$(date +%s)`.",
+                 annotate --overwrite etcdcluster.etcd.etcd.io {} -n {} {RENEW_AUTHORITY}=$(date +%s)`.",
                 cluster.names, self.namespace
             )
         }))

@@ -76,7 +76,7 @@ pub(super) async fn ensure(
     };
     let until = format!(
         "a backup by EtcdBackupSchedule {} has completed. {state} To skip the backup, run `kubectl annotate \
-         --overwrite etcdcluster {} {UPGRADE_WITHOUT_BACKUP}={version}`",
+         --overwrite etcdcluster.etcd.etcd.io {} {UPGRADE_WITHOUT_BACKUP}={version}`",
         schedule.name_any(),
         cluster.name_any()
     );

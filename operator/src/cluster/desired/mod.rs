@@ -213,7 +213,7 @@ impl DesiredCluster {
             .filter_map(|seat| seat.version.as_ref()?.parse::<Version>().ok());
         let version = versions.max().filter(|_| self.versions.holds_growth)?;
         Some(format!(
-            "The downgrade admits no new member yet, so revert it until all members vote: kubectl patch etcdcluster {}{} \
+            "The downgrade admits no new member yet, so revert it until all members vote: kubectl patch etcdcluster.etcd.etcd.io {}{} \
              --type merge -p '{{\"spec\":{{\"version\":\"{version}\"}}}}'",
             self.spec.names,
             self.spec.namespace_flag()

@@ -1,6 +1,6 @@
 //! Decides whether the cluster can use an existing StatefulSet, and whether it has to wait for old PVCs to be deleted.
 //!
-//! A StatefulSet without an owner was left by `kubectl delete etcdcluster --cascade=orphan`, or comes from a plain
+//! A StatefulSet without an owner was left by `kubectl delete etcdcluster.etcd.etcd.io --cascade=orphan`, or comes from a plain
 //! manifest. The operator takes it over as it is if its name, its labels and the birth record show that it belongs to
 //! the cluster. Its immutable fields must match the spec, which is checked before anything is written.
 

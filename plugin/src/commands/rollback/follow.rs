@@ -36,7 +36,7 @@ pub(super) async fn carry_out(kubernetes: &ApiAccess, present: &ClusterObject, o
     annotate(kubernetes, present, Some(&text)).await?;
     let cancel = kubernetes
         .kubectl
-        .command(&format!("annotate etcdcluster {name} {ROLLBACK}-"));
+        .command(&format!("annotate etcdcluster.etcd.etcd.io {name} {ROLLBACK}-"));
     tell(&format!(
         "Ordered the rollback. Ctrl-C does not stop it; until the switch, this does: `{cancel}`"
     ));

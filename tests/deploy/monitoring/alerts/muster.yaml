@@ -94,7 +94,7 @@ tests:
       exp_annotations:
         summary: An etcd cluster has lost quorum.
         description: >-
-          2 EtcdCluster(s) have lost quorum and cannot accept writes. List them with: kubectl get etcdcluster --all-namespaces
+          2 EtcdCluster(s) have lost quorum and cannot accept writes. List them with: kubectl get etcdcluster.etcd.etcd.io --all-namespaces
         failure_mode: Quorum is lost
         runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
   - alertname: MusterClusterStalled
@@ -104,7 +104,7 @@ tests:
       exp_annotations:
         summary: An EtcdCluster needs manual intervention.
         description: >-
-          1 EtcdCluster(s) are Stalled with reason InvalidSpec. List them with: kubectl get etcdcluster --all-namespaces
+          1 EtcdCluster(s) are Stalled with reason InvalidSpec. List them with: kubectl get etcdcluster.etcd.etcd.io --all-namespaces
         failure_mode: The spec is invalid
         runbook: docs/troubleshooting/failure-modes.md#the-spec-is-invalid
   - alertname: MusterClusterDegraded
@@ -114,7 +114,7 @@ tests:
       exp_annotations:
         summary: An EtcdCluster is degraded.
         description: >-
-          3 EtcdCluster(s) are Degraded with reason Unschedulable. List them with: kubectl get etcdcluster --all-namespaces
+          3 EtcdCluster(s) are Degraded with reason Unschedulable. List them with: kubectl get etcdcluster.etcd.etcd.io --all-namespaces
         failure_mode: A pod does not run
         runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
 
@@ -222,7 +222,7 @@ tests:
         summary: etcd backups are failing.
         description: >-
           The latest backup of 2 EtcdCluster(s) failed or is overdue, and none has succeeded for an hour. Find the cause with:
-          kubectl get etcdbackups,etcdbackupschedules --all-namespaces
+          kubectl get etcdbackups.etcd.etcd.io,etcdbackupschedules.etcd.etcd.io --all-namespaces
         failure_mode: A backup fails
         runbook: docs/troubleshooting/failure-modes.md#a-backup-fails
 

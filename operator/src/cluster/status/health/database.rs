@@ -92,7 +92,7 @@ impl HealthInput<'_> {
             "the rollback has ended.".to_owned()
         } else if !stuck.is_empty() && stuck.iter().all(|seat| Some(seat) > voters.last()) && !voters.is_empty() {
             let scale = format!(
-                "{} scale etcdcluster {} --replicas={}",
+                "{} scale etcdcluster.etcd.etcd.io {} --replicas={}",
                 self.kubectl(),
                 self.names(),
                 stuck[0]

@@ -152,7 +152,7 @@ impl HealthInput<'_> {
             .copied_from
             .filter(|_| self.status.cluster_id.is_none() && !self.cluster.spec.adopts)?;
         Some(format!(
-            "This is a copy of a cluster in namespace {home}, and its volumes must not run as that cluster's members. To start a new cluster from their data: {} patch etcdcluster {} --type merge -p '{}'",
+            "This is a copy of a cluster in namespace {home}, and its volumes must not run as that cluster's members. To start a new cluster from their data: {} patch etcdcluster.etcd.etcd.io {} --type merge -p '{}'",
             self.kubectl(),
             self.names(),
             r#"{"spec":{"bootstrap":{"volumes":{},"restore":null,"join":null}}}"#
@@ -181,7 +181,11 @@ impl HealthInput<'_> {
     }
 
     fn held_rollout(&self, hold: &RolloutHold) -> String {
-        let scale = format!("{} scale etcdcluster {} --replicas=3", self.kubectl(), self.names());
+        let scale = format!(
+            "{} scale etcdcluster.etcd.etcd.io {} --replicas=3",
+            self.kubectl(),
+            self.names()
+        );
         match hold {
             RolloutHold::Copies { message, .. } => message.clone(),
             RolloutHold::OldMembersDown(count) => format!(
@@ -206,7 +210,7 @@ impl HealthInput<'_> {
         let names = self.names();
         let lost = noted.stuck.iter().map(|certificate| names.certificate(*certificate));
         let lost: Vec<String> = lost.chain([names.authority()]).collect();
-        let scale = format!("{} scale etcdcluster {names}", self.kubectl());
+        let scale = format!("{} scale etcdcluster.etcd.etcd.io {names}", self.kubectl());
         let remedy = match self.cluster.spec.pvc {
             Some(_) => format!(
                 "Restart all pods at once to issue new certificates, which causes downtime but keeps all data: \

@@ -145,7 +145,10 @@ async fn while_scaling(cx: &Ctx) -> Result<()> {
         patch(&demo, &json!({ "earlyCompaction": "Enabled" })).await?;
         if mode == "Manual" {
             let message = demo.says("Degraded", "run `kubectl muster defrag", secs(60)).await?;
-            ensure!(message.contains("scale etcdcluster demo --replicas=3"), "{message}");
+            ensure!(
+                message.contains("scale etcdcluster.etcd.etcd.io demo --replicas=3"),
+                "{message}"
+            );
             cx.note(message);
             Plugin::new(cx)?.tell("defrag demo").await?;
         }

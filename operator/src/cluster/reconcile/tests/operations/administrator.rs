@@ -90,7 +90,7 @@ impl World {
             "revert the spec".to_owned()
         } else if let Some(size) = after(
             &text,
-            "Cancel it with `kubectl --namespace ns scale etcdcluster db --replicas=",
+            "Cancel it with `kubectl --namespace ns scale etcdcluster.etcd.etcd.io db --replicas=",
         ) {
             self.awake = size.parse().unwrap();
             self.wake();

@@ -53,7 +53,7 @@ async fn the_only_pod_outlasts_a_rollout_until_others_have_the_data_of_its_delet
     world.delete_pvc(0);
     world.roll_out().await;
     assert_eq!(world.removed(), [""; 0]);
-    let scale = "kubectl --namespace ns scale etcdcluster db --replicas=3.";
+    let scale = "kubectl --namespace ns scale etcdcluster.etcd.etcd.io db --replicas=3.";
     for (kind, start) in [
         (VOLUME_TERMINATING, "VolumeTerminating: PVC data-db-0"),
         ("Stalled", Reason::RolloutHeld.name()),
