@@ -19,7 +19,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "agent/src/",
         parent: &[],
-        order: "bin, cli > sidecar, upgrade_check > launcher > hook > etcd, kubernetes > net > pod > socket, volume > process > wording",
+        order: "bin, cli > sidecar, upgrade_check, password_test > launcher > hook > etcd, kubernetes > net > pod > socket, volume > process > wording",
     },
     Layers {
         program: "agent/src/",
