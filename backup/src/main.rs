@@ -156,8 +156,9 @@ fn install_logs(filter: &str, is_json: bool) {
         lines.with_writer(io::stderr),
         tracing_subscriber::registry().with(levels),
     );
-    match is_json {
-        true => registry.with(lines.json().flatten_event(true)).init(),
-        false => registry.with(lines).init(),
+    if is_json {
+        registry.with(lines.json().flatten_event(true)).init()
+    } else {
+        registry.with(lines).init()
     }
 }

@@ -151,9 +151,10 @@ pub(crate) fn resource() -> ApiResource {
 /// # Errors
 /// The API server refuses, or Muster is not installed there.
 pub(crate) async fn clusters(kubernetes: &ApiAccess, everywhere: bool) -> Result<Vec<ClusterObject>> {
-    let api: Api<DynamicObject> = match everywhere {
-        true => Api::all_with(kubernetes.client.clone(), &resource()),
-        false => Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource()),
+    let api: Api<DynamicObject> = if everywhere {
+        Api::all_with(kubernetes.client.clone(), &resource())
+    } else {
+        Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource())
     };
     let listed = async {
         match api.list(&ListParams::default()).await {
@@ -262,9 +263,10 @@ pub(crate) async fn stateful_set(kubernetes: &ApiAccess, names: &Names) -> Resul
 /// # Errors
 /// The API server refuses.
 pub(crate) async fn stateful_sets(kubernetes: &ApiAccess, everywhere: bool) -> Result<Vec<StatefulSet>> {
-    let api = match everywhere {
-        true => Api::all(kubernetes.client.clone()),
-        false => kubernetes.api::<StatefulSet>(),
+    let api = if everywhere {
+        Api::all(kubernetes.client.clone())
+    } else {
+        kubernetes.api::<StatefulSet>()
     };
     let ours = ListParams::default().labels(CLUSTER_LABEL);
     Ok(ask("list the StatefulSets", api.list(&ours)).await?.items)

@@ -57,9 +57,10 @@ async fn of_release(kubernetes: &ApiAccess, set: &StatefulSet) -> Result<Cluster
 }
 
 fn unanswered(name: String, is_scheduled: bool, error: &anyhow::Error) -> EtcdClusterStatus {
-    let why = match is_scheduled {
-        true => format!("its agent is not running, or is older than release 0.3.0: {error:#}"),
-        false => "the pod is not scheduled: see its Events".to_owned(),
+    let why = if is_scheduled {
+        format!("its agent is not running, or is older than release 0.3.0: {error:#}")
+    } else {
+        "the pod is not scheduled: see its Events".to_owned()
     };
     EtcdClusterStatus {
         seats: vec![SeatStatus {

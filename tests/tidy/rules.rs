@@ -90,9 +90,10 @@ pub(crate) const RULES: &[fn(&File) -> Complaints] = &[
 ];
 
 pub(crate) fn header(file: &File) -> Complaints {
-    match file.text.starts_with("//! ") {
-        true => vec![],
-        false => vec![(1, "begins without a header: say in `//!` what the file is about".into())],
+    if file.text.starts_with("//! ") {
+        vec![]
+    } else {
+        vec![(1, "begins without a header: say in `//!` what the file is about".into())]
     }
 }
 
@@ -164,9 +165,10 @@ fn code(file: &File) -> impl Iterator<Item = (usize, String)> {
     lines.map(move |(at, line)| {
         group |= line.contains("use crate::{");
         let names = line.replace("use crate::{", "").replace(['{', '}', ' '], "");
-        let shown = match group {
-            true => names.split(',').map(|name| format!("crate::{name} ")).collect(),
-            false => line.to_owned(),
+        let shown = if group {
+            names.split(',').map(|name| format!("crate::{name} ")).collect()
+        } else {
+            line.to_owned()
         };
         group &= !line.contains(';');
         (at, shown)

@@ -30,9 +30,12 @@ pub(crate) struct MockEtcd {
 impl MockEtcd {
     /// Starts a member of `cluster` that fails every request except `MemberList` with this error message.
     pub(crate) async fn refusing(cluster: ClusterId, message: &'static str) -> Self {
-        Self::start(move |path| match path.ends_with("/MemberList") {
-            true => Answer::From(cluster),
-            false => Answer::Refusal(message),
+        Self::start(move |path| {
+            if path.ends_with("/MemberList") {
+                Answer::From(cluster)
+            } else {
+                Answer::Refusal(message)
+            }
         })
         .await
     }

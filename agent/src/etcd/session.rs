@@ -137,7 +137,7 @@ impl Session {
             let Ok(mut last) = token.last.try_lock() else {
                 return drop(token.last.lock().await);
             };
-            if last.is_some_and(|it| it.at > sent || !it.succeeded && it.at.elapsed() < LOGIN_BACKOFF) {
+            if last.is_some_and(|it| it.at > sent || (!it.succeeded && it.at.elapsed() < LOGIN_BACKOFF)) {
                 return;
             }
             // Without a token, etcd falls back to the certificate.

@@ -68,9 +68,10 @@ impl Liveness {
 
     /// The response to the startup probe, if the pod has one.
     pub(super) fn answer_start(&self) -> Answer {
-        match self.has_started() {
-            true => Answer::text(StatusCode::OK, "ok\n"),
-            false => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "etcd has not started yet\n"),
+        if self.has_started() {
+            Answer::text(StatusCode::OK, "ok\n")
+        } else {
+            Answer::text(StatusCode::SERVICE_UNAVAILABLE, "etcd has not started yet\n")
         }
     }
 

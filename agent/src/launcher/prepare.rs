@@ -50,9 +50,10 @@ impl Preparations {
 
     /// As [`child::reap`], but leaves the exit status of `etcdutl` to the thread that waits for it.
     pub(super) fn reap(&self, etcd: Option<Pid>) -> Option<Ended> {
-        match self.running.is_empty() {
-            true => child::reap(etcd),
-            false => child::reap_only(etcd),
+        if self.running.is_empty() {
+            child::reap(etcd)
+        } else {
+            child::reap_only(etcd)
         }
     }
 }

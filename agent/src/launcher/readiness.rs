@@ -269,9 +269,12 @@ mod tests {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             let etcd = listener.local_addr().unwrap();
             let asked = Arc::new(AtomicUsize::new(0));
-            let answer = move |_: &str| match asked.fetch_add(1, Ordering::SeqCst) < yeses {
-                true => Answer::text(StatusCode::OK, "ok"),
-                false => Answer::text(StatusCode::SERVICE_UNAVAILABLE, "[-]non_learner failed"),
+            let answer = move |_: &str| {
+                if asked.fetch_add(1, Ordering::SeqCst) < yeses {
+                    Answer::text(StatusCode::OK, "ok")
+                } else {
+                    Answer::text(StatusCode::SERVICE_UNAVAILABLE, "[-]non_learner failed")
+                }
             };
             tokio::spawn(muster_http::serve(listener, answer));
             assert_eq!(check_ready(etcd, was_ready, &mut None).await, ready, "{yeses}");

@@ -39,18 +39,19 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
         found.check_restart(names, change)?;
     }
     // A cluster that is hibernated, or has never started, has nothing to lose.
-    if replicas == 0 || !(found.is_formed() || serves || is_stuck && !found.is_new()) {
+    if replicas == 0 || !(found.is_formed() || serves || (is_stuck && !found.is_new())) {
         return Ok(());
     }
     if change.replicas == 0 {
-        let cost = match change.ephemeral {
-            true => "deletes the data, because persistence is disabled",
-            false => "stops all members",
+        let cost = if change.ephemeral {
+            "deletes the data, because persistence is disabled"
+        } else {
+            "stops all members"
         };
         return Err(Risky.because(format!("replicaCount 0 {cost}")));
     }
     // An agent that cannot start may lack the password's Secret.
-    let needs_password = |pod: &FoundPod| pod.has_password && (pod.facts.ready || !serves && !pod.awaits_agent());
+    let needs_password = |pod: &FoundPod| pod.has_password && (pod.facts.ready || (!serves && !pod.awaits_agent()));
     if !change.password && found.pods.values().any(needs_password) {
         return Err(Risky.because(
             "authentication would stay enabled, and the agents would have no password: keep auth.rbac.create, or run \
@@ -68,10 +69,11 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
     found.check_settled(names)?;
     found.check_minor_version(change)?;
     found.check_size(names, change)?;
-    match is_stuck {
+    if is_stuck {
         // There is no quorum left to lose, so all pods restart at once.
-        true => (0..replicas).try_for_each(|seat| found.check_gate(names, change, Act::EndPod(seat), 0..0)),
-        false => found.check_rollout(names, change),
+        (0..replicas).try_for_each(|seat| found.check_gate(names, change, Act::EndPod(seat), 0..0))
+    } else {
+        found.check_rollout(names, change)
     }
 }
 
@@ -134,9 +136,10 @@ impl Found {
         // The data has the oldest member's version, so a partial upgrade can still be rolled back.
         let Some(oldest) = versions.min() else { return Ok(()) };
         wanted.follows(oldest).map_err(|error| {
-            Risky.because(match wanted.minor_version() < oldest.minor_version() {
-                true => format!("etcd {wanted} cannot read the data of {oldest}: only the operator can downgrade"),
-                false => error.to_string(),
+            Risky.because(if wanted.minor_version() < oldest.minor_version() {
+                format!("etcd {wanted} cannot read the data of {oldest}: only the operator can downgrade")
+            } else {
+                error.to_string()
             })
         })?;
         let has_old_log = |report: &&StatusReport| report.log_version.as_deref() == Some("3.5");
@@ -380,9 +383,10 @@ impl Found {
         let Err(hold) = copies.permit(act) else {
             return Ok(());
         };
-        let source = match change.ephemeral {
-            true => "persistence is disabled, so a pod's data ends with it",
-            false => "a PVC is being deleted, so its data ends with its pod",
+        let source = if change.ephemeral {
+            "persistence is disabled, so a pod's data ends with it"
+        } else {
+            "a PVC is being deleted, so its data ends with its pod"
         };
         Err(Risky.because(format!("{source}, and {}", copies.cause(&hold))))
     }

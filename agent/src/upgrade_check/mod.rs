@@ -57,9 +57,10 @@ impl UpgradeCheck {
         let found = read::cluster(client, names).await?;
         let lockout = self.credentials.lockout(client, names, &found, &self.change).await?;
         // A login can take seconds, and the quorum must be judged as it is now.
-        let found = match found.risks_login(&self.change) {
-            true => read::cluster(client, names).await?,
-            false => found,
+        let found = if found.risks_login(&self.change) {
+            read::cluster(client, names).await?
+        } else {
+            found
         };
         Ok(Found { lockout, ..found })
     }

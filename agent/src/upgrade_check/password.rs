@@ -62,9 +62,10 @@ impl Credentials {
                 secret => Ok(secret?.filter(|it| self.loses(it)).map(|_| Lockout::LosesSecret)),
             };
         }
-        match self.password_file.is_some() && found.risks_login(change) {
-            true => Ok(self.log_in(found).await),
-            false => Ok(None),
+        if self.password_file.is_some() && found.risks_login(change) {
+            Ok(self.log_in(found).await)
+        } else {
+            Ok(None)
         }
     }
 

@@ -138,7 +138,7 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
             uid: pod.uid().unwrap_or_default(),
             scheduled: pod.data["spec"]["nodeName"].is_string(),
             // A lost node leaves the containers' statuses as they were.
-            ready: is_available || etcd["ready"] == true && report.is_some(),
+            ready: is_available || (etcd["ready"] == true && report.is_some()),
             terminating: pod.metadata.deletion_timestamp.is_some(),
             has_leader: false,
             sound: None,

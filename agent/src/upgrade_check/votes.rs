@@ -52,7 +52,8 @@ impl<'a> Votes<'a> {
     pub(super) fn survive_restart(&self, seat: u32, kept: u32) -> bool {
         let (found, replicas) = (self.found, self.found.replicas());
         // One of two members cannot serve without the other.
-        let is_sound = |it: &u32| found.serves(*it) || replicas == 2 && found.pods.get(it).is_some_and(FoundPod::votes);
+        let is_sound =
+            |it: &u32| found.serves(*it) || (replicas == 2 && found.pods.get(it).is_some_and(FoundPod::votes));
         let serving = count((0..seat).filter(is_sound)) + count(seat + 1..kept);
         let ignored = (0..seat).chain(kept..replicas.max(self.all));
         let down = count(ignored.filter(|it| !is_sound(it) && self.may_vote(*it))).min(self.down);

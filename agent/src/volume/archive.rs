@@ -111,9 +111,10 @@ pub(crate) fn finish(volume: &mut Volume) -> Result<Option<PathBuf>> {
         move_data(volume, target, &pending.line)?;
     }
     volume.update(|identity| {
-        let name = match pending.founds {
-            true => identity.volume.clone(),
-            false => pending.volume,
+        let name = if pending.founds {
+            identity.volume.clone()
+        } else {
+            pending.volume
         };
         let fresh = VolumeIdentity::new(name, &identity.pod, identity.home.clone());
         let old = std::mem::replace(identity, fresh);

@@ -42,9 +42,10 @@ pub(crate) struct NoRoom {
 /// # Errors
 /// There is too little free space.
 pub(crate) fn check_room(free: u64, received: u64) -> std::result::Result<(), NoRoom> {
-    match free >= received.saturating_add(RESERVE) {
-        true => Ok(()),
-        false => Err(NoRoom { free, received }),
+    if free >= received.saturating_add(RESERVE) {
+        Ok(())
+    } else {
+        Err(NoRoom { free, received })
     }
 }
 

@@ -257,9 +257,10 @@ impl Follower<'_> {
             .progress
             .send_modify(|it| (it.queued, it.open) = (it.queued + queued.bytes(), 0));
         _ = self.queue.send(queued);
-        match upload::is_full(&self.ctx.progress.borrow()) {
-            true => Err(End::Full),
-            false => Ok(()),
+        if upload::is_full(&self.ctx.progress.borrow()) {
+            Err(End::Full)
+        } else {
+            Ok(())
         }
     }
 }

@@ -171,13 +171,15 @@ impl Progress {
         let keeps_failing = self
             .failures()
             .any(|it| now.duration_since(it.since).min(lag) >= LASTING);
-        match self.is_proven {
-            true if lag < self.limit && !keeps_failing => Ok(state),
-            true => Err(format!("{state}: {}", self.causes())),
-            false => Err(format!(
+        if !self.is_proven {
+            Err(format!(
                 "the archiver has not caught up since it started: {}",
                 self.causes()
-            )),
+            ))
+        } else if lag < self.limit && !keeps_failing {
+            Ok(state)
+        } else {
+            Err(format!("{state}: {}", self.causes()))
         }
     }
 

@@ -49,9 +49,12 @@ pub(crate) async fn with_or_without_checksums(
     // Start over, because some stores accept a checksum for a small object but not for a part.
     tracing::warn!("trying again without checksums, which AWS_CHECKSUM_ALGORITHM=none does at once: {first}");
     let saved = save(&plain).await;
-    saved.map_err(|second| match second.rejected {
-        true => BackupError::new(first.reason, format!("{first}. Without checksums: {second}")),
-        false => second,
+    saved.map_err(|second| {
+        if second.rejected {
+            BackupError::new(first.reason, format!("{first}. Without checksums: {second}"))
+        } else {
+            second
+        }
     })
 }
 

@@ -180,9 +180,10 @@ async fn etcdutl(arguments: &[&str]) -> Result<Vec<u8>, BackupError> {
         .output()
         .await;
     let output = output.map_err(|error| missing("etcdutl", &error))?;
-    match output.status.success() {
-        true => Ok(output.stdout),
-        false => Err(failed(&format!("etcdutl rejected it: {}", last_line(&output.stderr)))),
+    if output.status.success() {
+        Ok(output.stdout)
+    } else {
+        Err(failed(&format!("etcdutl rejected it: {}", last_line(&output.stderr))))
     }
 }
 

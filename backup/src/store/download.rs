@@ -70,9 +70,10 @@ async fn unpack(
     if left > 0 {
         return Err(damaged(snapshot, "it is truncated"));
     }
-    match hash.hexadecimal() == snapshot.sha256 {
-        true => Ok(held),
-        false => Err(damaged(snapshot, "its checksum does not match its metadata")),
+    if hash.hexadecimal() == snapshot.sha256 {
+        Ok(held)
+    } else {
+        Err(damaged(snapshot, "its checksum does not match its metadata"))
     }
 }
 

@@ -96,15 +96,15 @@ impl SnapshotStore {
             auth_revision,
         };
         let text = serde_json::to_vec_pretty(&entry).map_err(|error| BackupError::setting(error.to_string()))?;
-        match self.create(entry_path(&snapshot.key), text).await? {
-            true => Ok(()),
-            // A request whose response was lost is retried, and then finds its own write.
-            false if self.entry(&snapshot.key).await.as_ref() == Ok(snapshot) => Ok(()),
-            false => Err(BackupError::new(
-                Reason::StoreRefused,
-                format!("the store already has a snapshot with the key {}", snapshot.key),
-            )),
+        let is_created = self.create(entry_path(&snapshot.key), text).await?;
+        // A request whose response was lost is retried, and then finds its own write.
+        if is_created || self.entry(&snapshot.key).await.as_ref() == Ok(snapshot) {
+            return Ok(());
         }
+        Err(BackupError::new(
+            Reason::StoreRefused,
+            format!("the store already has a snapshot with the key {}", snapshot.key),
+        ))
     }
 
     /// Writes a small file unless it exists. Returns whether it was written.
@@ -167,15 +167,16 @@ impl SnapshotStore {
                 format!("cannot parse metadata file {path}: {error}"),
             )
         })?;
-        match entry.key == key {
-            true => Ok(entry),
-            false => Err(BackupError::new(
+        if entry.key == key {
+            Ok(entry)
+        } else {
+            Err(BackupError::new(
                 Reason::BackupUnreadable,
                 format!(
                     "metadata file {path} belongs to key {}: move it back to that key",
                     entry.key
                 ),
-            )),
+            ))
         }
     }
 

@@ -61,7 +61,7 @@ impl SnapshotStore {
             .filter(|file| SystemTime::from(file.last_modified) < before)
         {
             let ours = split(&file.location).is_some_and(|(key, end)| {
-                is_own(key) && (end.starts_with("db.zst") && !whole.contains(key) || end == BEGUN)
+                is_own(key) && ((end.starts_with("db.zst") && !whole.contains(key)) || end == BEGUN)
             });
             if ours && let Err(error) = self.objects.delete(&file.location).await {
                 // The store would refuse the other deletions too.

@@ -229,9 +229,10 @@ impl Page {
     }
 
     fn push(&mut self, name: SegmentName, file: &str, size: u64) {
-        match name.size == size {
-            true => self.segments.push(name),
-            false => self.truncated.push(name),
+        if name.size == size {
+            self.segments.push(name)
+        } else {
+            self.truncated.push(name)
         }
         if file > self.last.as_str() {
             file.clone_into(&mut self.last);

@@ -64,9 +64,10 @@ impl SnapshotStore {
                 .await
                 .is_ok_and(|it| it.size == data.len() as u64)
         };
-        match error.reason == Reason::StoreRefused && is_there().await {
-            true => Ok(()),
-            false => Err(error),
+        if error.reason == Reason::StoreRefused && is_there().await {
+            Ok(())
+        } else {
+            Err(error)
         }
     }
 
@@ -204,9 +205,10 @@ impl SnapshotStore {
             _ = tokio::task::spawn_blocking(move || remains::sweep_timelines(&folder)).await;
         }
         let mut index = index.lock().await;
-        match is_current {
-            true => Ok(index.outline()),
-            false => index.refresh(self).await,
+        if is_current {
+            Ok(index.outline())
+        } else {
+            index.refresh(self).await
         }
     }
 

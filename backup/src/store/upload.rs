@@ -71,15 +71,16 @@ impl SnapshotStore {
     pub(crate) async fn check_size(&self, key: &str, encrypted: bool, sent: &SentData) -> Result<(), BackupError> {
         let path = data_path(key, encrypted);
         let found = self.objects.head(&path).await.map_err(refusal(UNREAD))?;
-        match found.size == sent.size {
-            true => Ok(()),
-            false => Err(BackupError::new(
+        if found.size == sent.size {
+            Ok(())
+        } else {
+            Err(BackupError::new(
                 Reason::StoreRefused,
                 format!(
                     "{path} has {} bytes in the store, but {} were uploaded",
                     found.size, sent.size
                 ),
-            )),
+            ))
         }
     }
 
@@ -94,12 +95,13 @@ impl SnapshotStore {
         while let Some(part) = parts.try_next().await.map_err(refusal(UNREAD))? {
             hash.update(&part);
         }
-        match Some(hash.hexadecimal()) == sent.sha256 {
-            true => Ok(()),
-            false => Err(BackupError::new(
+        if Some(hash.hexadecimal()) == sent.sha256 {
+            Ok(())
+        } else {
+            Err(BackupError::new(
                 Reason::BackupUnreadable,
                 format!("{path} in the store differs from the uploaded data"),
-            )),
+            ))
         }
     }
 }

@@ -112,9 +112,10 @@ async fn answer(request: Request<Incoming>, state: Arc<Mutex<State>>) -> Result<
 
 impl State {
     fn serve(&mut self, request: &Parts, body: Bytes) -> Result<Bytes, Refusal> {
-        let path = match request.headers["host"].as_bytes().starts_with(b"bucket.") {
-            true => Some(request.uri.path()),
-            false => request.uri.path().strip_prefix("/bucket"),
+        let path = if request.headers["host"].as_bytes().starts_with(b"bucket.") {
+            Some(request.uri.path())
+        } else {
+            request.uri.path().strip_prefix("/bucket")
         };
         let path = path.ok_or((404, "NoSuchBucket"))?;
         let key = path.strip_prefix('/').unwrap_or(path).to_owned();

@@ -73,9 +73,10 @@ impl World {
         while let Some(folder) = folders.pop() {
             for file in std::fs::read_dir(folder).into_iter().flatten() {
                 let path = file.unwrap().path();
-                match path.is_dir() {
-                    true => folders.push(path),
-                    false => names.push(path.strip_prefix(self.path("store")).unwrap().display().to_string()),
+                if path.is_dir() {
+                    folders.push(path)
+                } else {
+                    names.push(path.strip_prefix(self.path("store")).unwrap().display().to_string())
                 }
             }
         }

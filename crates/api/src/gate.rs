@@ -365,9 +365,10 @@ impl Copies {
         }
         let (lost, kept): (Vec<_>, Vec<_>) = self.seats.iter().partition(|(seat, _)| seats.contains(seat));
         let left = kept.iter().filter(|(_, it)| it.serves).count() + self.external_live;
-        let needed = match lost.iter().any(|(_, it)| it.may_vote) {
-            true => self.voters() / 2 + 1,
-            false => 1,
+        let needed = if lost.iter().any(|(_, it)| it.may_vote) {
+            self.voters() / 2 + 1
+        } else {
+            1
         };
         let cause = match left {
             _ if self.superseded => Cause::Superseded,
@@ -383,9 +384,10 @@ impl Copies {
         let mut seats = self.losing_pvcs();
         seats.retain(|seat| *seat < wanted && self.can_have_data(*seat));
         let cause = Cause::Fragile;
-        match wanted < self.replicas && !seats.is_empty() && 2 * seats.len() >= wanted as usize {
-            true => Err(Hold { seats, cause }),
-            false => Ok(()),
+        if wanted < self.replicas && !seats.is_empty() && 2 * seats.len() >= wanted as usize {
+            Err(Hold { seats, cause })
+        } else {
+            Ok(())
         }
     }
 

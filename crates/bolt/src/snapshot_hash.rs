@@ -66,9 +66,10 @@ impl SnapshotHash {
         if self.received % SECTOR != HASH as u64 {
             return Err(SnapshotDamage::Short(self.received));
         }
-        match self.hash.bytes() == self.tail {
-            true => Ok(()),
-            false => Err(SnapshotDamage::Changed),
+        if self.hash.bytes() == self.tail {
+            Ok(())
+        } else {
+            Err(SnapshotDamage::Changed)
         }
     }
 }

@@ -31,10 +31,11 @@ pub(crate) fn pace(draft: &mut Draft, observed: &Observed, memory: &mut Memory, 
     if hurries || draft.pause >= REST_INTERVAL {
         return;
     }
-    let first = match draft.actions.is_empty() {
-        true => draft.pause,
+    let first = if draft.actions.is_empty() {
+        draft.pause
+    } else {
         // The action is being retried, so it must not run in a tight loop.
-        false => draft.pause.max(BUSY_INTERVAL),
+        draft.pause.max(BUSY_INTERVAL)
     };
     draft.pause = (wait.lasted(now) / PAUSE_PART).clamp(first, LONGEST_PAUSE);
 }

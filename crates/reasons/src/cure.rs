@@ -345,9 +345,10 @@ impl Cure {
             .chunk_by(|a, b| a.is_some() && b.is_some())
             .map(phrase)
             .collect();
-        match phrases.is_empty() {
-            true => self.words(site.installer),
-            false => format!("{}: {}", self.words(site.installer), phrases.join(", then ")),
+        if phrases.is_empty() {
+            self.words(site.installer)
+        } else {
+            format!("{}: {}", self.words(site.installer), phrases.join(", then "))
         }
     }
 }

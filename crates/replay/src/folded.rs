@@ -112,15 +112,19 @@ impl Content {
 
     /// Puts the kept records. Each must still have the CRC with which it was verified.
     fn put_records(&self, tree: &mut Tree<'_, '_>) -> Result<()> {
-        let mut copy = |bytes: &[u8], entry: Entry| match crc_fast::crc32_iscsi(bytes) == entry.crc {
-            true => put(tree, bytes, entry),
-            false => Err(changed()),
+        let mut copy = |bytes: &[u8], entry: Entry| {
+            if crc_fast::crc32_iscsi(bytes) == entry.crc {
+                put(tree, bytes, entry)
+            } else {
+                Err(changed())
+            }
         };
         let (mut entries, mut numbers) = (self.kept_entries(), 0..=u32::MAX);
         self.base.scan(KEY_BUCKET, |bytes, _| {
-            match self.kept.contains(numbers.next().ok_or_else(changed)?) {
-                true => copy(bytes, entries.next().ok_or_else(changed)??),
-                false => Ok(()),
+            if self.kept.contains(numbers.next().ok_or_else(changed)?) {
+                copy(bytes, entries.next().ok_or_else(changed)??)
+            } else {
+                Ok(())
             }
         })?;
         let (mut spooled, mut bytes) = (scratch::read(&self.spool), Vec::new());

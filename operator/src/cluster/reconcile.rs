@@ -184,10 +184,13 @@ async fn converge(
     let (context, cluster) = (&state.context, &observed.cluster);
     let mut plan = plan(observed, published, desired, Timestamp::now())?;
     plan.healing.unless_braked(|since| state.hold_healing(cluster, since));
-    let settled = || match observed.is_running() || observed.obstacles.is_empty() {
-        true => Next::after(requeue::when_settled(observed, desired, &plan, Timestamp::now())),
-        // Kubernetes refuses to create or to schedule the pods.
-        false => Next::refused(),
+    let settled = || {
+        if observed.is_running() || observed.obstacles.is_empty() {
+            Next::after(requeue::when_settled(observed, desired, &plan, Timestamp::now()))
+        } else {
+            // Kubernetes refuses to create or to schedule the pods.
+            Next::refused()
+        }
     };
     if desired.spec.paused {
         let health = HealthInput::new(desired, observed, published, &plan, observed.set.as_ref());

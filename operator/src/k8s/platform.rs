@@ -59,9 +59,10 @@ impl Platform {
 }
 
 fn users(served: &APIGroupList) -> Users {
-    match served.groups.iter().any(|group| group.name == CONSTRAINTS) {
-        true => Users::OfPlatform,
-        false => Users::OfPod,
+    if served.groups.iter().any(|group| group.name == CONSTRAINTS) {
+        Users::OfPlatform
+    } else {
+        Users::OfPod
     }
 }
 

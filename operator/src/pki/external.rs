@@ -249,10 +249,12 @@ mod tests {
         fn settle_steps(&mut self) -> ExternalStep {
             loop {
                 let trusts = |pod: &Pod| pod.trusts == self.inventory.trusted;
-                self.inventory.pods = match self.pods.is_empty() {
-                    true => Pods::None,
-                    false if self.pods.iter().all(trusts) => Pods::Trust,
-                    false => Pods::Behind,
+                self.inventory.pods = if self.pods.is_empty() {
+                    Pods::None
+                } else if self.pods.iter().all(trusts) {
+                    Pods::Trust
+                } else {
+                    Pods::Behind
                 };
                 self.inventory.complete = self.inventory.offers.len() == Certificate::ALL.len();
                 let mut seen = self.inventory.clone();

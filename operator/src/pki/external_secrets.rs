@@ -66,9 +66,10 @@ impl Issuance {
         };
         // A time in the future comes from a wrong clock.
         let recent = |since: Timestamp| since <= later(now, MAX_CLOCK_SKEW) && now < later(since, SOON);
-        match since.is_some_and(recent) {
-            true => Self::Begun,
-            false => Self::Waits(said.to_owned()),
+        if since.is_some_and(recent) {
+            Self::Begun
+        } else {
+            Self::Waits(said.to_owned())
         }
     }
 }
@@ -242,9 +243,10 @@ impl OwnSecrets {
     fn read(found: &Secrets, sources: &BTreeMap<Certificate, Source>, now: Timestamp) -> Self {
         let mut certificates = found.certificates.clone();
         let clients = certificates.remove(&Certificate::Client);
-        let (made, clients) = match sources.contains_key(&Certificate::Client) {
-            true => (clients, None),
-            false => (None, clients),
+        let (made, clients) = if sources.contains_key(&Certificate::Client) {
+            (clients, None)
+        } else {
+            (None, clients)
         };
         certificates.extend(made.map(|data| (Certificate::Client, data)));
         let changed = certificates

@@ -169,7 +169,7 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
         // If a certificate is missing or expired and the old CA cannot reissue it, waiting does not help clients.
         let helpless = signer.is_none() && !seen.useless(now).is_empty();
         let ended = next.life.ends <= now;
-        let is_time = now >= known || helpless || seen.pods == Pods::None && !signing.held;
+        let is_time = now >= known || helpless || (seen.pods == Pods::None && !signing.held);
         if !ended && seen.pods != Pods::Behind && is_time {
             return step(Change::Promote, all);
         }

@@ -13,10 +13,7 @@ fn manifests(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).expect("a folder");
     let mut paths: Vec<_> = entries.map(|entry| entry.expect("an entry").path()).collect();
     paths.sort();
-    let inside = |path: PathBuf| match path.is_dir() {
-        true => manifests(&path),
-        false => vec![path],
-    };
+    let inside = |path: PathBuf| if path.is_dir() { manifests(&path) } else { vec![path] };
     let files = paths.into_iter().flat_map(inside);
     files
         .filter(|path| path.extension().is_some_and(|ending| ending == "yaml"))

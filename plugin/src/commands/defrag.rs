@@ -83,14 +83,13 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
             .await
             .with_context(|| stopped(&left))?;
         left.retain(|other| *other != seat);
-        look = whole_again(kubernetes, name, check)
-            .await
-            .with_context(|| match left.is_empty() {
-                true => {
-                    format!("all members of {name} were defragmented, but the cluster did not become healthy again")
-                }
-                false => stopped(&left),
-            })?;
+        look = whole_again(kubernetes, name, check).await.with_context(|| {
+            if left.is_empty() {
+                format!("all members of {name} were defragmented, but the cluster did not become healthy again")
+            } else {
+                stopped(&left)
+            }
+        })?;
     }
     Ok(())
 }

@@ -63,9 +63,10 @@ pub(crate) struct UsageArguments {
 
 /// Refuses the name of a file. That of a cluster has neither dots nor slashes.
 fn cluster_name(name: &str) -> Result<String, &'static str> {
-    match name.contains(['.', '/']) {
-        true => Err("this is not the name of an EtcdCluster. To read a snapshot file, put --file before it"),
-        false => Ok(name.to_owned()),
+    if name.contains(['.', '/']) {
+        Err("this is not the name of an EtcdCluster. To read a snapshot file, put --file before it")
+    } else {
+        Ok(name.to_owned())
     }
 }
 

@@ -185,9 +185,10 @@ fn sentences(seats: &[SeatLine], wide: bool, printed: &mut Printed, now: Timesta
             ));
         }
     }
-    match lines.is_empty() {
-        true => String::new(),
-        false => format!("\n{}\n", grouped(&lines).join("\n")),
+    if lines.is_empty() {
+        String::new()
+    } else {
+        format!("\n{}\n", grouped(&lines).join("\n"))
     }
 }
 

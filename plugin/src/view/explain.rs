@@ -66,9 +66,10 @@ pub(crate) fn explain(shown: &ClusterDetail, waits: &[Waiting], kubectl: &Kubect
 fn entries<'a>(shown: &ClusterDetail, waits: &'a [Waiting]) -> Vec<Entry<'a>> {
     let cluster = shown.cluster.name.as_str();
     let entry = |wait: &'a Waiting| {
-        let (seats, mut lines) = match wait.subject == cluster {
-            true => (vec![], split(&wait.sentence, &shown.seats)),
-            false => (vec![&*wait.subject], vec![Line::about(&wait.subject, &wait.sentence)]),
+        let (seats, mut lines) = if wait.subject == cluster {
+            (vec![], split(&wait.sentence, &shown.seats))
+        } else {
+            (vec![&*wait.subject], vec![Line::about(&wait.subject, &wait.sentence)])
         };
         // A seat's own entry is more recent than the operator's copy of it.
         lines.retain(|line| !line.quoted || waits.iter().all(|wait| Some(&wait.subject) != line.pod.as_ref()));
@@ -130,9 +131,10 @@ impl Entry<'_> {
 
     fn heading(&self, now: Timestamp) -> String {
         let wait = self.wait;
-        let subject = match self.seats.is_empty() {
-            true => wait.subject.clone(),
-            false => self.seats.join(", "),
+        let subject = if self.seats.is_empty() {
+            wait.subject.clone()
+        } else {
+            self.seats.join(", ")
         };
         let style = if self.rank <= Rank::Transient { BAD } else { WARN };
         let mut text = format!("{}: {}", paint(HEAD, &subject), paint(style, &wait.state));

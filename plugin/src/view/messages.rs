@@ -76,9 +76,12 @@ pub(crate) fn grouped(lines: &[Line]) -> Vec<String> {
             None => groups.push((line.pod.as_deref().into_iter().collect(), &line.text)),
         }
     }
-    let texts = groups.into_iter().map(|(pods, text)| match pods.is_empty() {
-        true => text.to_owned(),
-        false => format!("{}: {text}", pods.join(", ")),
+    let texts = groups.into_iter().map(|(pods, text)| {
+        if pods.is_empty() {
+            text.to_owned()
+        } else {
+            format!("{}: {text}", pods.join(", "))
+        }
     });
     texts.collect()
 }

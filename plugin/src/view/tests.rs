@@ -194,15 +194,16 @@ pub(crate) fn restoring(pending: bool) -> Example {
         seats.push(json!({ "name": format!("db-{seat}"), "phase": "Waiting", "reason": reason, "why": why }));
         summary.push(format!("db-{seat} (Waiting, {reason}): {why}"));
     }
-    let (reason, message) = match pending {
-        true => (
+    let (reason, message) = if pending {
+        (
             "Unschedulable",
             "db-2: pod has unbound immediate PersistentVolumeClaims.",
-        ),
-        false => (
+        )
+    } else {
+        (
             "RestoreHeldUp",
             "The cluster is waiting for its snapshot: there is no EtcdBackup nightly-1.",
-        ),
+        )
     };
     summary.extend(pending.then(|| message.to_owned()));
     let summary = summary.join(" ");

@@ -136,9 +136,12 @@ impl Selection {
         let default = if self.area.is_empty() { Suite::Main } else { Suite::All };
         match (self.suite.unwrap_or(default), scenario.tier) {
             (Suite::Ci, _) => {
-                let chosen = |variant: &Variant| match self.etcd.is_some() && *variant != Variant::Plain {
-                    true => Variant::Default,
-                    false => *variant,
+                let chosen = |variant: &Variant| {
+                    if self.etcd.is_some() && *variant != Variant::Plain {
+                        Variant::Default
+                    } else {
+                        *variant
+                    }
                 };
                 scenario.per_commit.iter().map(chosen).collect()
             }

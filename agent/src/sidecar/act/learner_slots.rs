@@ -102,9 +102,12 @@ fn slots_of_peers(member: &LocalMember) -> Option<u32> {
 fn of_data(identity: Option<&VolumeIdentity>, of_peers: Option<u32>) -> u32 {
     let noted = identity.and_then(|identity| identity.learner_places);
     // Format version 1 records none, and has one slot. If the identity file was lost, the WAL may have several learners.
-    let guess = || match identity.is_some_and(|identity| identity.home.is_some()) {
-        true => 1,
-        false => LEARNER_PLACES,
+    let guess = || {
+        if identity.is_some_and(|identity| identity.home.is_some()) {
+            1
+        } else {
+            LEARNER_PLACES
+        }
     };
     noted.or(of_peers).unwrap_or_else(guess)
 }

@@ -53,17 +53,19 @@ impl ActionLog {
 
     pub(super) fn done(&self) {
         let (action, member) = (self.name, self.member.map(tracing::field::display));
-        match self.is_bookkeeping {
-            true => tracing::debug!(%action, member, "{} {}", self.verb.1, self.object),
-            false => tracing::info!(%action, member, "{} {}", self.verb.1, self.object),
+        if self.is_bookkeeping {
+            tracing::debug!(%action, member, "{} {}", self.verb.1, self.object)
+        } else {
+            tracing::info!(%action, member, "{} {}", self.verb.1, self.object)
         }
     }
 
     pub(super) fn failed(&self, error: &str, is_repeated: bool) {
         let (action, member) = (self.name, self.member.map(tracing::field::display));
-        match is_repeated {
-            true => tracing::debug!(%action, member, error, "still cannot {} {}", self.verb.0, self.object),
-            false => tracing::info!(%action, member, error, "cannot {} {} yet", self.verb.0, self.object),
+        if is_repeated {
+            tracing::debug!(%action, member, error, "still cannot {} {}", self.verb.0, self.object)
+        } else {
+            tracing::info!(%action, member, error, "cannot {} {} yet", self.verb.0, self.object)
         }
     }
 }

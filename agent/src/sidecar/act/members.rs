@@ -196,11 +196,14 @@ fn refuse(member: &mut LocalMember, why: String) -> anyhow::Error {
 /// Records etcd's refusal for the seat's message.
 fn record_outcome<T>(member: &mut LocalMember, outcome: Result<T, Failure>) -> anyhow::Result<T> {
     // "unhealthy cluster" sounds alarming, but usually means that a member has only just connected.
-    let outcome = outcome.map_err(|failure| match failure.is_unhealthy_cluster() {
-        true => Failure::Refused(format!(
-            "{failure} (etcd requires its voters to have been connected for 5 s)"
-        )),
-        false => failure,
+    let outcome = outcome.map_err(|failure| {
+        if failure.is_unhealthy_cluster() {
+            Failure::Refused(format!(
+                "{failure} (etcd requires its voters to have been connected for 5 s)"
+            ))
+        } else {
+            failure
+        }
     });
     member.observed.refusal = match &outcome {
         Ok(_) => None,

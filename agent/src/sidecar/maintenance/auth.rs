@@ -376,9 +376,12 @@ mod tests {
     /// Tries to disable authentication while the StatefulSet requests the given state. Returns the last request that
     /// etcd received.
     async fn last_request(desired: AuthWish) -> String {
-        let etcd = MockEtcd::start(|path| match path.ends_with("/Authenticate") {
-            true => Answer::Refusal("etcdserver: authentication failed, invalid user ID or password"),
-            false => Answer::From(ClusterId(1)),
+        let etcd = MockEtcd::start(|path| {
+            if path.ends_with("/Authenticate") {
+                Answer::Refusal("etcdserver: authentication failed, invalid user ID or password")
+            } else {
+                Answer::From(ClusterId(1))
+            }
         })
         .await;
         let (client, mut server) = pair();

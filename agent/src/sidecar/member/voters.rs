@@ -49,9 +49,10 @@ impl VoterWatch {
     /// Records the member list of a local etcd that has a leader. Returns whether it has a new voter that is not known
     /// to have been a learner only briefly.
     pub(crate) fn note(&mut self, list: &MemberList, now: Time) -> bool {
-        let first = match std::mem::take(&mut self.newborn) {
-            true => settled_since(now),
-            false => now,
+        let first = if std::mem::take(&mut self.newborn) {
+            settled_since(now)
+        } else {
+            now
         };
         let (since, last) = self.watched.unwrap_or((first, now));
         let since = if now.since(last) > FRESHNESS { now } else { since };

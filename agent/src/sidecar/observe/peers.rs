@@ -135,13 +135,13 @@ impl Observer {
         let at = |port: u16| format!("{} at {}:{port}", self.ctx.names.pod(seat.0), address.host);
         let etcd = etcd.filter(|_| !report.as_ref().is_ok_and(|report| report.member_id.is_none()));
         let port = report_port(&self.ctx.config);
-        let agent = report
-            .as_ref()
-            .err()
-            .map(|error| match error.is::<tokio::time::error::Elapsed>() {
-                true => (at(port), "timed out".to_owned()),
-                false => (at(port), format!("{error:#}")),
-            });
+        let agent = report.as_ref().err().map(|error| {
+            if error.is::<tokio::time::error::Elapsed>() {
+                (at(port), "timed out".to_owned())
+            } else {
+                (at(port), format!("{error:#}"))
+            }
+        });
         etcd.map(|error| (at(CLIENT_PORT), error.to_string()))
             .into_iter()
             .chain(agent)

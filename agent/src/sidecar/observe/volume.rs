@@ -78,9 +78,10 @@ impl Observer {
         let is_foreign = opened
             .as_ref()
             .map_or_else(is_of_another, |volume| volume.identity().home.is_none());
-        member.volume = Some(match is_foreign && self.adopts(member) {
-            true => Volume::adopt(root, pod, home, rand::random())?,
-            false => opened?,
+        member.volume = Some(if is_foreign && self.adopts(member) {
+            Volume::adopt(root, pod, home, rand::random())?
+        } else {
+            opened?
         });
         Ok(())
     }

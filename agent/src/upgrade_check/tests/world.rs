@@ -294,8 +294,8 @@ impl World {
     }
 
     fn delete(&mut self, seat: u32) {
-        let needs_quorum = self.has_quorum() && self.voters.len() > 2
-            || self.ephemeral && self.is_scheduled(seat) && self.voters.contains(&seat);
+        let needs_quorum = (self.has_quorum() && self.voters.len() > 2)
+            || (self.ephemeral && self.is_scheduled(seat) && self.voters.contains(&seat));
         self.pods.remove(&seat);
         if needs_quorum && !self.has_quorum() {
             self.harm.get_or_insert(format!("deleting pod {seat}"));

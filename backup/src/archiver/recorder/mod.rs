@@ -98,11 +98,12 @@ impl Head {
 }
 
 fn within_reach(behind: i64) -> Result<(), Break> {
-    match behind > FAR_BEHIND {
-        true => Err(Break::Gap(format!(
+    if behind > FAR_BEHIND {
+        Err(Break::Gap(format!(
             "the archiver is {behind} revisions behind, and fetching them would slow etcd down"
-        ))),
-        false => Ok(()),
+        )))
+    } else {
+        Ok(())
     }
 }
 

@@ -140,7 +140,7 @@ fn check_newest(seed: u64, world: &World, catalog: &Catalog) -> u64 {
         let was_restored = world.clusters[id.0 as usize].lineage.len() > 1;
         visible
             .iter()
-            .all(|&(other, revision)| other == id || revision == 1 || other < id && was_restored)
+            .all(|&(other, revision)| other == id || revision == 1 || (other < id && was_restored))
     };
     let end = catalog.find(RestoreTarget::End, Scope::Name, now).ok();
     if let Some(found) = end {

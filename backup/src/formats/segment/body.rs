@@ -90,9 +90,10 @@ pub(super) fn read(input: impl Read, bytes: usize) -> io::Result<Segment> {
         })?,
         digest: None,
     };
-    match body.left == 0 && body.input.read(&mut [0])? == 0 {
-        true => Ok(segment),
-        false => Err(io::Error::other("its content has another size than its header says")),
+    if body.left == 0 && body.input.read(&mut [0])? == 0 {
+        Ok(segment)
+    } else {
+        Err(io::Error::other("its content has another size than its header says"))
     }
 }
 
@@ -143,9 +144,10 @@ impl<R: Read> BodyReader<R> {
     fn bytes(&mut self) -> io::Result<Vec<u8>> {
         let length = self.count(1)?;
         let mut bytes = Vec::with_capacity(length.min(TRUSTED_BYTES));
-        match (&mut self.input).take(length as u64).read_to_end(&mut bytes)? == length {
-            true => Ok(bytes),
-            false => Err(io::ErrorKind::UnexpectedEof.into()),
+        if (&mut self.input).take(length as u64).read_to_end(&mut bytes)? == length {
+            Ok(bytes)
+        } else {
+            Err(io::ErrorKind::UnexpectedEof.into())
         }
     }
 

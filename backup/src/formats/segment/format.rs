@@ -207,17 +207,19 @@ impl PackedSegment {
             let outer = self.header.to_bytes(&self.name);
             let mut inner = vec![0; outer.len()];
             input.read_exact(&mut inner)?;
-            match inner == outer {
-                true => body::read(input, self.header.bytes),
-                false => Err(io::Error::other("its body belongs to another header")),
+            if inner == outer {
+                body::read(input, self.header.bytes)
+            } else {
+                Err(io::Error::other("its body belongs to another header"))
             }
         };
         let mut segment = read().map_err(|error| self.name.corrupt(error))?;
         segment.digest = self.header.digest;
         let name = segment.name(self.name.timeline).map_err(|why| self.name.corrupt(why))?;
-        match name.stem() == self.name.stem() {
-            true => Ok(segment),
-            false => Err(self.name.corrupt("its body does not match its name")),
+        if name.stem() == self.name.stem() {
+            Ok(segment)
+        } else {
+            Err(self.name.corrupt("its body does not match its name"))
         }
     }
 }

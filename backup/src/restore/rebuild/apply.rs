@@ -72,9 +72,12 @@ fn apply(replay: &mut Replay, segment: Segment, target: i64) -> Result<(), Repla
     let wanted = replay.revision() + 1..=target;
     for revision in segment.revisions.into_iter().filter(|it| wanted.contains(&it.number)) {
         let (number, records) = (revision.number, encode(revision));
-        let events = records.iter().map(|(deleted, bytes)| match deleted {
-            true => Event::Delete(bytes),
-            false => Event::Put(bytes),
+        let events = records.iter().map(|(deleted, bytes)| {
+            if deleted {
+                Event::Delete(bytes)
+            } else {
+                Event::Put(bytes)
+            }
         });
         replay.apply(number, events)?;
     }

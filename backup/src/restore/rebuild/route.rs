@@ -147,9 +147,10 @@ impl<'a> Route<'a> {
             };
             let Some(pause) = pauses.next().filter(|_| is_due && begin.elapsed() < limit) else {
                 let error = wanted.explain(route.blame(error), &route.history, Timestamp::now());
-                let others = match route.history.snapshots.is_empty() {
-                    true => store.other_clusters(wanted.cluster).await,
-                    false => String::new(),
+                let others = if route.history.snapshots.is_empty() {
+                    store.other_clusters(wanted.cluster).await
+                } else {
+                    String::new()
                 };
                 return Err(BackupError::new(error.reason, format!("{error}{others}")));
             };

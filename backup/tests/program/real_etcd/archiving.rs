@@ -268,7 +268,7 @@ async fn a_deleted_base_is_replaced_long_before_the_next_round_of_pruning() {
     let archiver = bench.archiver();
     for (bases, keeps_entry) in [(2.0, false), (3.0, true)] {
         store(&bench, &archiver, "before").await;
-        let is_kept = |key: &str| key.contains("/segments/") || keeps_entry && key.ends_with(".json");
+        let is_kept = |key: &str| key.contains("/segments/") || (keeps_entry && key.ends_with(".json"));
         bench.bucket.state().objects.retain(|key, _| is_kept(key));
         await_metric(&archiver, "bases_total", |taken| taken >= bases).await;
         assert_ends_at(&bench, store(&bench, &archiver, "after").await).await;

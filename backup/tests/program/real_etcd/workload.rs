@@ -114,9 +114,12 @@ impl Workload {
         let mut branch = || -> Vec<TxnOp> {
             let keys: std::collections::BTreeSet<_> = (0..self.random.random_range(1..8)).map(|_| self.key()).collect();
             // The order of events is not that of their keys.
-            let operations = keys.into_iter().rev().map(|key| match self.random.random_bool(0.7) {
-                true => TxnOp::put(key, self.value(), None),
-                false => TxnOp::delete(key, None),
+            let operations = keys.into_iter().rev().map(|key| {
+                if self.random.random_bool(0.7) {
+                    TxnOp::put(key, self.value(), None)
+                } else {
+                    TxnOp::delete(key, None)
+                }
             });
             operations.collect()
         };

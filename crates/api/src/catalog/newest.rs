@@ -123,9 +123,10 @@ impl Catalog {
 
 /// Whether the snapshot is later than the timeline's end. If the times are too close to compare, the revisions decide.
 fn is_after(snapshot: &Trace<'_>, timeline: &Trace<'_>) -> bool {
-    match snapshot.cluster_id == timeline.cluster_id && snapshot.time.duration_since(timeline.time).abs() <= SLACK {
-        true => snapshot.revision > timeline.revision,
-        false => snapshot.time > timeline.time,
+    if snapshot.cluster_id == timeline.cluster_id && snapshot.time.duration_since(timeline.time).abs() <= SLACK {
+        snapshot.revision > timeline.revision
+    } else {
+        snapshot.time > timeline.time
     }
 }
 
@@ -173,7 +174,7 @@ fn rival<'a, 'b>(traces: &'b [Trace<'a>], newest: &Trace<'_>) -> Option<(&'b Tra
     }
     // An empty cluster that has had enough writes passes the revision of the one before it.
     let with_data = |it: &&Trace<'_>| it.cluster_id != newest.cluster_id && it.revision > 1;
-    let is_unrelated = |it: &&Trace<'_>| newest.began_empty() || it.is_timeline() && it.first_time > newest.time;
+    let is_unrelated = |it: &&Trace<'_>| newest.began_empty() || (it.is_timeline() && it.first_time > newest.time);
     if let Some(other) = traces.iter().filter(with_data).rfind(is_unrelated) {
         return Some((other, "is from another cluster, from which the newest was not restored"));
     }

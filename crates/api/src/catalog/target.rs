@@ -227,9 +227,10 @@ fn nearest(timelines: &[&Timeline], target: RestoreTarget) -> String {
     let (before, after) = ends.split_at(ends.partition_point(|(point, _)| point.compare(target).is_lt()));
     let points = before.last().into_iter().chain(after.first());
     let points: Vec<_> = points.map(|(point, id)| format!("{point} (timeline {id})")).collect();
-    match points.is_empty() {
-        true => "No base snapshot is left for its segments: restore a snapshot without until".to_owned(),
-        false => format!("The nearest that can be restored: {}", points.join(" and ")),
+    if points.is_empty() {
+        "No base snapshot is left for its segments: restore a snapshot without until".to_owned()
+    } else {
+        format!("The nearest that can be restored: {}", points.join(" and "))
     }
 }
 

@@ -113,7 +113,7 @@ impl<'a> Trace<'a> {
     /// volumes were set back. The store need not show that revision, as it may be pruned, in a gap or not yet archived.
     pub(super) fn may_reuse(&self, earlier: &Self, revision: i64) -> bool {
         let is_same = self.cluster_id == earlier.cluster_id;
-        if is_same && (self.is_doubtful() || self.time.duration_since(earlier.time) <= SLACK)
+        if (is_same && (self.is_doubtful() || self.time.duration_since(earlier.time) <= SLACK))
             || self.time < earlier.time
         {
             return false;

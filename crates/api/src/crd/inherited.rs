@@ -163,7 +163,7 @@ impl InheritedMetadata {
 }
 
 fn is_among(keys: &[&str], key: &str) -> bool {
-    let covers = |known: &&str| key == *known || known.ends_with('/') && key.starts_with(known);
+    let covers = |known: &&str| key == *known || (known.ends_with('/') && key.starts_with(known));
     keys.iter().any(covers)
 }
 

@@ -58,9 +58,10 @@ impl MaintenanceWindow {
         // The library's own search takes seconds to give up on the 30th of February.
         let dates: Vec<_> = self.schedule.split_whitespace().skip(2).collect();
         let midnights = format!("0 0 {}", dates.join(" ")).parse::<Cron>();
-        match midnights.is_ok_and(|cron| (0..HORIZON).any(|day| is_time(&cron, day * DAY))) {
-            true => Ok(()),
-            false => Err(WindowError::Never(self.schedule.clone())),
+        if midnights.is_ok_and(|cron| (0..HORIZON).any(|day| is_time(&cron, day * DAY))) {
+            Ok(())
+        } else {
+            Err(WindowError::Never(self.schedule.clone()))
         }
     }
 

@@ -90,12 +90,13 @@ impl Copies {
             }
             Remedy::Wait => "To keep it, wait until the other members are ready voters.".to_owned(),
         };
-        let what = match seats
+        let what = if seats
             .iter()
             .any(|seat| self.seats.get(seat).is_some_and(|it| it.life == Life::Lasting))
         {
-            true => "the PVC and the pod",
-            false => "the pod",
+            "the PVC and the pod"
+        } else {
+            "the pod"
         };
         format!("To discard that data, delete {what} yourself. {safe}")
     }

@@ -111,9 +111,10 @@ impl SnapshotSource {
             self.shortfall(),
         ];
         let facts: Vec<String> = facts.into_iter().flatten().collect();
-        match facts.is_empty() {
-            true => self.source.clone(),
-            false => format!("{} ({})", self.source, facts.join(", ")),
+        if facts.is_empty() {
+            self.source.clone()
+        } else {
+            format!("{} ({})", self.source, facts.join(", "))
         }
     }
 }

@@ -32,7 +32,7 @@ pub fn parse_lenient(text: &str) -> Option<Timestamp> {
 pub(crate) fn lacks_zone(text: &str) -> bool {
     let text = text.replace(' ', "T");
     let mut reader = Reader(&text);
-    reader.up_to_minute().is_some() && (reader.0.is_empty() || reader.seconds().is_some() && reader.0.is_empty())
+    reader.up_to_minute().is_some() && (reader.0.is_empty() || (reader.seconds().is_some() && reader.0.is_empty()))
 }
 
 /// Writes a time in UTC, with the fewest of 0, 3, 6 and 9 decimals that keep it exact.

@@ -128,9 +128,10 @@ impl Version {
             (3, 6) => FIRST_THAT_UPGRADES_TO_3_7,
             _ => return Ok(()),
         };
-        match from < required {
-            true => Err(VersionError::TooOld { from, to, required }),
-            false => Ok(()),
+        if from < required {
+            Err(VersionError::TooOld { from, to, required })
+        } else {
+            Ok(())
         }
     }
 

@@ -95,7 +95,7 @@ fn serves<'a>(s: &'a State, pools: &'a Pools, working: Option<Id>, from: usize) 
 /// enables the bug that sends removals to any voter.
 pub fn receivers(s: &State, pools: &Pools, from: usize, change: Change, anybody: bool) -> Vec<Id> {
     let reach = |id: &Id| s.runs(*id) && s.linked(from, id.seat());
-    if matches!(change, Change::Promote(_)) || matches!(change, Change::Remove(_)) && !anybody {
+    if matches!(change, Change::Promote(_)) || (matches!(change, Change::Remove(_)) && !anybody) {
         return s.leader.filter(reach).into_iter().collect();
     }
     let ids = s.seats.iter().filter_map(|seat| seat.wal);

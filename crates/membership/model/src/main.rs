@@ -121,9 +121,10 @@ impl World {
     fn settings(&self, seats: usize, bug: Option<Bug>) -> Settings {
         Settings {
             seats,
-            health: match self.old_health_rule {
-                true => HealthRule::Every,
-                false => HealthRule::Quorum,
+            health: if self.old_health_rule {
+                HealthRule::Every
+            } else {
+                HealthRule::Quorum
             },
             places: self.places,
             operator: !self.no_operator,

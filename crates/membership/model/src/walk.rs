@@ -104,7 +104,7 @@ impl Walker {
         // Most moves are impossible in most states, so allow many tries, but give up if none is possible.
         for _ in 0..length * 60 {
             // Little can happen once the StatefulSet is being deleted.
-            if moves.len() >= length || s.deleting && moves.len() > length / 2 {
+            if moves.len() >= length || (s.deleting && moves.len() > length / 2) {
                 break;
             }
             let Some(m) = self.pick(&model.moves(&s)) else { continue };

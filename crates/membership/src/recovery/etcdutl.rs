@@ -38,9 +38,10 @@ pub(crate) fn required(observed: &Observed, source: &str) -> Result<(), Draft> {
 pub(crate) fn required_to_claim(observed: &Observed, birth: &Birth) -> Result<(), Draft> {
     // The snapshot of an abandoned cluster counts only if that cluster was still waiting for it.
     let awaited = birth.phase == BirthPhase::Claimed && birth.predecessors.is_empty();
-    let snapshot = match birth.is_abandoned() {
-        true => birth.restore.as_ref().or(birth.snapshot.as_ref().filter(|_| awaited)),
-        false => birth.snapshot.as_ref(),
+    let snapshot = if birth.is_abandoned() {
+        birth.restore.as_ref().or(birth.snapshot.as_ref().filter(|_| awaited))
+    } else {
+        birth.snapshot.as_ref()
     };
     snapshot.map_or(Ok(()), |snapshot| required(observed, snapshot))
 }

@@ -140,12 +140,13 @@ pub(crate) fn without_etcd(observed: &Observed, wal: Identity, now: Time) -> Opt
     match observed.birth.check(now) {
         Freshness::Stale => Some(Draft::read([Need::Birth, Need::List(Some(wal.cluster))])),
         Freshness::Fresh(Some(birth)) if successor(birth, wal.cluster).is_some() && claims(observed, birth) => {
-            Some(match birth.begun {
-                false => begin(),
-                true => recovering(
+            Some(if birth.begun {
+                recovering(
                     "archiving this seat's data and keeping its database for the new cluster",
                     Action::KeepDatabase,
-                ),
+                )
+            } else {
+                begin()
             })
         }
         // This is safe even if the record is unreadable: etcd starts from its data, and is stopped again once the

@@ -29,9 +29,10 @@ pub(crate) fn replaces_leaders_agent(observed: &Observed, list: &MemberList, loc
 
 /// How long to leave pending work to the leader's agent. Zero if the leader is an external member, which has no agent.
 pub(crate) fn patience(observed: &Observed, local: &EtcdStatus) -> Duration {
-    match observed.has_external_leader(local) {
-        true => Duration::ZERO,
-        false => TIME_TO_DEPUTISE,
+    if observed.has_external_leader(local) {
+        Duration::ZERO
+    } else {
+        TIME_TO_DEPUTISE
     }
 }
 

@@ -29,13 +29,14 @@ pub(crate) fn since_start(observed: &Observed, now: Time) -> Option<String> {
         _ => format!(
             "etcd has no leader: fewer than {need} of {voters} voters respond; it recovers when enough are back; if \
              they are permanently lost, {}",
-            match observed.lacks_etcdutl {
-                true => format!(
+            if observed.lacks_etcdutl {
+                format!(
                     "first {}, then {}",
                     advice::change_image(),
                     advice::recover(&observed.me)
-                ),
-                false => advice::recover(&observed.me),
+                )
+            } else {
+                advice::recover(&observed.me)
             }
         ),
     })

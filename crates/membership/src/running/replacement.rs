@@ -82,12 +82,13 @@ fn attend(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Ti
     let known = memory.order.take();
     let known = known.filter(|watch| watch.order == order.text && now.since(watch.checked) <= NOTES_LIFETIME);
     let seen = known.as_ref().map_or(now, |watch| watch.seen);
-    let verdict = match answers_for_leader {
-        true => Err((
+    let verdict = if answers_for_leader {
+        Err((
             OrderState::MemberAnswers,
             format!("{} is not removed: it is the leader", name(order)),
-        )),
-        false => may_remove(observed, order, list, wanted, seen, now),
+        ))
+    } else {
+        may_remove(observed, order, list, wanted, seen, now)
     };
     let silent_since = verdict
         .is_ok()

@@ -132,9 +132,10 @@ impl<'a> Queue<'a> {
             self.wanted.seats().filter(awaited).partition(|it| self.list.votes(*it));
         let coming = absent.len() + joining.len();
         if seats.len() + external < quorum(voters) {
-            return match seats.len() + external + coming < quorum(voters + joining.len()) {
-                true => Verdict::Hopeless,
-                false => self.after_return(&[absent, joining].concat()),
+            return if seats.len() + external + coming < quorum(voters + joining.len()) {
+                Verdict::Hopeless
+            } else {
+                self.after_return(&[absent, joining].concat())
             };
         }
         if !self.has_mesh(&seats, quorum(voters).saturating_sub(external)) {

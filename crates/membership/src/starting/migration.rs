@@ -75,9 +75,10 @@ pub(crate) fn join_external(observed: &Observed, birth: &Birth, now: Time) -> Re
     let answering: BTreeSet<_> = answers.map(|status| status.identity.member).collect();
     if let Some((id, member)) = list.members.iter().find(|(id, _)| !answering.contains(id)) {
         let label = member.label();
-        let clause = match member.name.is_empty() {
-            true => format!("{label} was added to it but never started: start it, or remove member {id}"),
-            false => format!("{label} is also a member, but its client URL is not listed"),
+        let clause = if member.name.is_empty() {
+            format!("{label} was added to it but never started: start it, or remove member {id}")
+        } else {
+            format!("{label} is also a member, but its client URL is not listed")
         };
         return Err(wait(Reason::NoMemberAnswers, clause));
     }

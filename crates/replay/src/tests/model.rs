@@ -78,9 +78,12 @@ impl Model {
 
     pub(super) fn events(&self, revision: i64) -> impl Iterator<Item = Event<'_>> {
         let changes = self.changes.iter().filter(move |change| change.revision == revision);
-        changes.map(|change| match change.is_tombstone {
-            true => Event::Delete(&change.key),
-            false => Event::Put(&change.record.1),
+        changes.map(|change| {
+            if change.is_tombstone {
+                Event::Delete(&change.key)
+            } else {
+                Event::Put(&change.record.1)
+            }
         })
     }
 
@@ -89,7 +92,8 @@ impl Model {
         let until = |revision| self.changes.iter().filter(move |change| change.revision <= revision);
         let last: BTreeMap<_, _> = until(kept_at).map(|change| (&change.key, &change.record.0)).collect();
         let is_kept = |change: &Change| {
-            *last[&change.key] == change.record.0 && (!change.is_tombstone || tombstones && change.revision == kept_at)
+            *last[&change.key] == change.record.0
+                && (!change.is_tombstone || (tombstones && change.revision == kept_at))
         };
         let changes = until(revision).filter(|change| change.revision > compacted || is_kept(change));
         changes.collect()

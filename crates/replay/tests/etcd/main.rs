@@ -181,9 +181,10 @@ async fn the_hashes_of_real_compactions_are_verified_from_every_base_that_permit
     }
     for (base, compacted) in &bases {
         for checkpoint in &checkpoints {
-            let expected = match checkpoint.compact_revision >= *compacted {
-                true => Verification::Verified(checkpoint.revision),
-                false => Verification::Compacted,
+            let expected = if checkpoint.compact_revision >= *compacted {
+                Verification::Verified(checkpoint.revision)
+            } else {
+                Verification::Compacted
             };
             assert_eq!(verify(&source, base, last, *checkpoint), expected, "{checkpoint:?}");
         }

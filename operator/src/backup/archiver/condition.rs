@@ -119,9 +119,10 @@ impl ArchiverView<'_> {
     /// Whether it is too early to report a failure. The time counts across pods, so that pods which keep being replaced
     /// do not look like an endless start. A failure remains until a pod is ready or the spec changes.
     fn is_starting(&self, schedule: &EtcdBackupSchedule, now: Timestamp) -> bool {
-        let patience = match self.probed.as_ref().is_some_and(|output| output.starts_with(FAILING)) {
-            true => PATIENCE_WITH_ERROR,
-            false => PATIENCE,
+        let patience = if self.probed.as_ref().is_some_and(|output| output.starts_with(FAILING)) {
+            PATIENCE_WITH_ERROR
+        } else {
+            PATIENCE
         };
         let is_recent = |time: &Time| now.duration_since(time.0) < patience;
         let created = self.pod.and_then(|pod| pod.metadata.creation_timestamp.as_ref());

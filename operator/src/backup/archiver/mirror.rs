@@ -69,9 +69,10 @@ pub(crate) async fn update(
 }
 
 fn event_type(condition: &Condition) -> Option<EventType> {
-    match is_failing(condition) {
-        true => Some(EventType::Warning),
-        false => (condition.status == "True").then_some(EventType::Normal),
+    if is_failing(condition) {
+        Some(EventType::Warning)
+    } else {
+        (condition.status == "True").then_some(EventType::Normal)
     }
 }
 

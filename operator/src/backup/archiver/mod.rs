@@ -124,12 +124,13 @@ impl Archiver<'_> {
             Reachability::Open(access) => {
                 let message = format!("The archiver starts once EtcdCluster {cluster} has bootstrapped.");
                 let stopped = self.stop(found, Reason::ClusterNotRunning, message).await?;
-                Ok(match access.is_refused {
-                    true => ArchiverState {
+                Ok(if access.is_refused {
+                    ArchiverState {
                         poll: Next::refused(),
                         ..stopped
-                    },
-                    false => stopped.polled(),
+                    }
+                } else {
+                    stopped.polled()
                 })
             }
             Reachability::Closed(cause) => self.keep_or_stop(found, cause.known_reason(), cause.message).await,
@@ -175,9 +176,10 @@ impl Archiver<'_> {
         let members = Names::new(&self.schedule.spec.template.cluster_name).selector_text();
         let members = ListParams::default().labels(&members);
         let members = response_limits::list(&self.pods, &members, |_| Some(())).await;
-        match members.map_err(ReconcileError::reading("pods"))?.is_empty() {
-            true => self.stop(found, reason, message).await,
-            false => Ok(self.judge(running).await?.polled()),
+        if members.map_err(ReconcileError::reading("pods"))?.is_empty() {
+            self.stop(found, reason, message).await
+        } else {
+            Ok(self.judge(running).await?.polled())
         }
     }
 
@@ -226,10 +228,7 @@ impl Archiver<'_> {
         // Until then, a pod that is ready has the previous settings.
         let is_current =
             status.observed_generation >= deployment.metadata.generation && status.updated_replicas > Some(0);
-        let pod = match is_current {
-            true => self.newest_pod().await?,
-            false => None,
-        };
+        let pod = if is_current { self.newest_pod().await? } else { None };
         let (obstacle, probed): (Option<Obstacle>, _) = match &pod {
             Some(pod) if diagnose::pod::is_ready(pod) => (None, None),
             Some(pod) => {
@@ -261,10 +260,12 @@ impl Archiver<'_> {
         let before = condition::stored(self.schedule);
         let is_refused = REFUSALS.contains(&finding.reason);
         let condition = finding.after(before, self.schedule.metadata.generation, &Time(Timestamp::now()));
-        let poll = match condition::reports_start(&condition) {
-            true => Next::after(SOON),
-            false if is_refused => Next::refused(),
-            false => Next::after(continuous::is_failing(&condition).then_some(LATER)),
+        let poll = if condition::reports_start(&condition) {
+            Next::after(SOON)
+        } else if is_refused {
+            Next::refused()
+        } else {
+            Next::after(continuous::is_failing(&condition).then_some(LATER))
         };
         ArchiverState {
             condition: Some(condition),

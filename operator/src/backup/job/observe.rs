@@ -146,9 +146,10 @@ pub(crate) async fn job(context: &Context, namespace: &str, name: &str) -> Resul
     pods.sort_by_key(|pod| std::cmp::Reverse(pod.creation_timestamp()));
     let now = Timestamp::now();
     let view = JobView::new(&job, &pods, now);
-    let obstacle = match view.works || view.has_succeeded() {
-        true => None,
-        false => obstacle(context, namespace, &job, pods.first(), now).await,
+    let obstacle = if view.works || view.has_succeeded() {
+        None
+    } else {
+        obstacle(context, namespace, &job, pods.first(), now).await
     };
     Ok(Some(JobView { obstacle, ..view }))
 }

@@ -103,9 +103,10 @@ impl ResourceBounds {
 
 /// Formats an amount as the API server does: in the larger unit if that is exact.
 fn text(amount: f64, step: f64, [small, large]: [&str; 2]) -> String {
-    match amount % step == 0.0 {
-        true => format!("{}{large}", amount / step),
-        false => format!("{amount}{small}"),
+    if amount % step == 0.0 {
+        format!("{}{large}", amount / step)
+    } else {
+        format!("{amount}{small}")
     }
 }
 

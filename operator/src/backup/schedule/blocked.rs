@@ -81,9 +81,10 @@ where
         && name
             .chars()
             .all(|sign| sign.is_ascii_alphanumeric() || "-.".contains(sign));
-    let found = match is_name {
-        true => api.get_metadata_opt(name).await,
-        false => Ok(None),
+    let found = if is_name {
+        api.get_metadata_opt(name).await
+    } else {
+        Ok(None)
     };
     let state = match found.map_err(ReconcileError::reading("objects that the schedule names"))? {
         None => "does not exist in this namespace",

@@ -227,9 +227,10 @@ async fn apply_cron_job(
                 suspended.map_err(ReconcileError::writing(format!("suspend CronJob {name}")))?;
             }
             // The watch of StatefulSets reports when a cluster wakes.
-            let next = match cause.reason == Reason::Hibernated.name() {
-                true => Next::default(),
-                false => cause.poll(WAIT),
+            let next = if cause.reason == Reason::Hibernated.name() {
+                Next::default()
+            } else {
+                cause.poll(WAIT)
             };
             return Ok((Some(cause), next));
         }

@@ -191,9 +191,10 @@ mod tests {
             while let Some((request, send)) = server.next_request().await {
                 let (head, body) = request.into_parts();
                 let body = serde_json::from_slice(&body.collect_bytes().await.unwrap()).unwrap_or_default();
-                let (code, body) = match head.uri.path().ends_with("/certificates/db-server-issued") {
-                    true => answer(&head.method, body, policy, stored),
-                    false => not_found(),
+                let (code, body) = if head.uri.path().ends_with("/certificates/db-server-issued") {
+                    answer(&head.method, body, policy, stored)
+                } else {
+                    not_found()
                 };
                 let body = Body::from(body.to_string().into_bytes());
                 send.send_response(Response::builder().status(code).body(body).unwrap());

@@ -70,19 +70,23 @@ pub(crate) async fn ensure(
     let spec = &resolved.spec;
     let (set, now) = (observed.set.as_ref(), Timestamp::now());
     let (mut user_state, target) = (known.users, Target::new(&context.client, &observed.cluster));
-    let client_problem = match known.lacks_client_secret {
-        true => target.client_problem(spec).await?,
-        false => None,
+    let client_problem = if known.lacks_client_secret {
+        target.client_problem(spec).await?
+    } else {
+        None
     };
-    let doubt = match known.lacks_client_secret && client_problem.is_none() {
-        _ if user_state.doubts_certificates && user_state.next_check.is_some_and(|next| next <= now) => Doubt::All,
-        true => Doubt::ClientSecret,
-        false => Doubt::None,
+    let doubt = if user_state.doubts_certificates && user_state.next_check.is_some_and(|next| next <= now) {
+        Doubt::All
+    } else if known.lacks_client_secret && client_problem.is_none() {
+        Doubt::ClientSecret
+    } else {
+        Doubt::None
     };
     let certificates = certificates(context, observed, published, existing, spec, doubt, is_shared).await?;
-    let password = match spec.auth == Some(true) && spec.awaits_auth(published) && !spec.paused {
-        true => target.root_password(spec).await,
-        false => Ok(()),
+    let password = if spec.auth == Some(true) && spec.awaits_auth(published) && !spec.paused {
+        target.root_password(spec).await
+    } else {
+        Ok(())
     };
     let (root_problem, deferred) = match password {
         Err(error) if error.needs_user() => (Some(error.to_string()), None),

@@ -115,9 +115,10 @@ impl UserRound<'_> {
             state.checks.insert(name.to_owned(), check);
         }
         let list = self.list(&ledger.list, &passwords);
-        let changed = match is_lost {
-            true => self.spec.users.iter().map(|user| user.name.clone()).collect(),
-            false => differing(&ledger.list, &list),
+        let changed = if is_lost {
+            self.spec.users.iter().map(|user| user.name.clone()).collect()
+        } else {
+            differing(&ledger.list, &list)
         };
         let has_leftovers = self.discard_leftovers(&mut ledger.written, &state, deadline).await;
         // Data from elsewhere may have declared users, which only a list removes.
@@ -172,9 +173,10 @@ impl UserRound<'_> {
             let check = state.checks.get(name);
             let is_settled = check.is_some_and(|check| check.inputs == inputs && check.retried_since.is_none());
             work.push(async move {
-                match Instant::now() < deadline {
-                    true => (name, inputs, Some(self.sync(user, ledger, trust, is_settled).await)),
-                    false => (name, inputs, None),
+                if Instant::now() < deadline {
+                    (name, inputs, Some(self.sync(user, ledger, trust, is_settled).await))
+                } else {
+                    (name, inputs, None)
                 }
             });
         }

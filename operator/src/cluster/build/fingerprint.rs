@@ -35,9 +35,10 @@ impl Dependent {
     /// The kind of a cluster's peer Service.
     pub(crate) fn of_peers(wanted: &Dependents) -> Self {
         let (clients, peers) = (wanted.clients.name_any(), wanted.peers.name_any());
-        match Names::new(clients).headless().peer_service() == peers {
-            true => Self::HeadlessPeers,
-            false => Self::Peers,
+        if Names::new(clients).headless().peer_service() == peers {
+            Self::HeadlessPeers
+        } else {
+            Self::Peers
         }
     }
 }

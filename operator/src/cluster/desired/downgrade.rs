@@ -74,7 +74,7 @@ impl MinorVersions {
     /// Rejects a version that cannot follow `from`. A downgrade by one minor version passes once the data is readable.
     pub(super) fn check(&self, wanted: Version, from: Version) -> Result<(), VersionError> {
         let reads = |oldest: Option<MinorVersion>| oldest.is_some_and(|oldest| oldest <= wanted.minor_version());
-        let readable = reads(self.outdated) || reads(self.stored) && !self.ephemeral;
+        let readable = reads(self.outdated) || (reads(self.stored) && !self.ephemeral);
         match wanted.follows(from) {
             Err(VersionError::Downgrade { .. }) if readable && wanted.is_one_minor_before(from) => Ok(()),
             result => result,
@@ -90,7 +90,7 @@ impl MinorVersions {
             next: None,
             // No member can join during a downgrade, so it begins only when all seats are voters.
             asked: newest
-                .filter(|newest| *newest > wanted.minor_version() && (self.vote && may_begin || has_begun))
+                .filter(|newest| *newest > wanted.minor_version() && ((self.vote && may_begin) || has_begun))
                 .and_then(MinorVersion::previous),
             holds_growth: has_begun && !kept,
             unreadable: has_begun && !kept && self.stored.is_none_or(|stored| stored > to),
@@ -108,11 +108,10 @@ impl MinorVersions {
         else {
             return None;
         };
-        let until = match from.minor_version() == template.minor_version() {
-            true => {
-                "etcd has downgraded the data of all members, which takes seconds if all of them are running".into()
-            }
-            false => format!("all members run {template}"),
+        let until = if from.minor_version() == template.minor_version() {
+            "etcd has downgraded the data of all members, which takes seconds if all of them are running".into()
+        } else {
+            format!("all members run {template}")
         };
         (wanted.is_one_minor_before(template) && !self.ephemeral).then_some(until)
     }

@@ -163,7 +163,7 @@ fn listed<'a>(set: Option<&'a StatefulSet>, annotation: &str) -> impl Iterator<I
 /// count.
 fn holds_data(observed: &ObservedCluster, published: &EtcdClusterStatus, cluster: ClusterIdentity<'_>) -> bool {
     let keeps = observed.cluster.spec.storage.ephemeral.is_none();
-    let used = |pvc: &PvcView| (pvc.used_by.is_some() || pvc.labelled && pvc.bound) && !pvc.will_be_deleted(cluster);
+    let used = |pvc: &PvcView| (pvc.used_by.is_some() || (pvc.labelled && pvc.bound)) && !pvc.will_be_deleted(cluster);
     let orphaned = |pod: &PodView| pod.orphaned && !pod.terminating;
-    published.cluster_id.is_some() || keeps && observed.pvcs.iter().any(used) || observed.pods.iter().any(orphaned)
+    published.cluster_id.is_some() || (keeps && observed.pvcs.iter().any(used)) || observed.pods.iter().any(orphaned)
 }

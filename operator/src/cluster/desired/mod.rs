@@ -261,7 +261,7 @@ impl DesiredCluster {
     /// Whether a pod template with this fingerprint needs no replacement.
     pub(crate) fn has_pod_plan(&self, fingerprint: &str) -> bool {
         let of_v1 = || format_v1::fingerprint(&serde_json::to_string(&self.pod_plan()).unwrap_or_default());
-        fingerprint == self.pod_fingerprint() || self.legacy_selector && fingerprint == of_v1()
+        fingerprint == self.pod_fingerprint() || (self.legacy_selector && fingerprint == of_v1())
     }
 
     fn pod_plan(&self) -> PodPlan<'_> {

@@ -93,7 +93,7 @@ impl DataVersion {
         });
         Self {
             planned,
-            awaits_bootstrap: awaits_snapshot || !formed && !observed.obstacles.is_empty(),
+            awaits_bootstrap: awaits_snapshot || (!formed && !observed.obstacles.is_empty()),
             silent: taken_over
                 .filter(|_| formed && present.is_none() && data.is_none())
                 .map(|set| set.name_any()),

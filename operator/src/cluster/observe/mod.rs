@@ -158,9 +158,10 @@ pub(crate) async fn observe(
     let is_legacy = |record: &ConfigMap| has_v1_labels(&record.metadata, &names);
     let was_legacy = has_selector || record.as_ref().is_some_and(is_legacy);
     // If the StatefulSet is missing, its pods of format version 1 may still run.
-    let (found, legacy_selector) = match has_selector || was_legacy && set.is_none() {
-        true => with_legacy_pods(&pods, &names, found, has_selector).await?,
-        false => (found, false),
+    let (found, legacy_selector) = if has_selector || (was_legacy && set.is_none()) {
+        with_legacy_pods(&pods, &names, found, has_selector).await?
+    } else {
+        (found, false)
     };
     let (mut pods, found): (Vec<PodView>, Vec<Pod>) = found.into_iter().unzip();
     pods.sort_by_key(|pod| pod.seat);

@@ -59,9 +59,10 @@ pub(super) fn holders(names: &Names, record: Option<&ConfigMap>, published: &Etc
     // An etcd that never served has bootstrapped nothing. Its agent releases the bootstrap claim before it exits.
     let pod = names.pod(founder);
     let mut seats = published.seats.iter().filter(|seat| seat.name == pod);
-    match seats.any(|seat| seat.reason == Reason::EtcdDoesNotStart.name()) {
-        true => Holders::None,
-        false => Holders::Founder(founder),
+    if seats.any(|seat| seat.reason == Reason::EtcdDoesNotStart.name()) {
+        Holders::None
+    } else {
+        Holders::Founder(founder)
     }
 }
 

@@ -35,7 +35,7 @@ pub(crate) fn to_record(cluster: &DesiredCluster, record: Option<&ConfigMap>, se
     let is_new = parsed.owner != cluster.spec.owner_uid();
     let formed = matches!(parsed.phase, Founding::Formed(_)) && !parsed.is_given_up();
     let mut wanted: RecordNotes = vec![(key::RESTORE, cluster.spec.snapshot.clone())];
-    let opens = may_open(cluster, &parsed, is_new) || is_copy && cluster.spec.adopts;
+    let opens = may_open(cluster, &parsed, is_new) || (is_copy && cluster.spec.adopts);
     if opens {
         wanted.extend(OF_CLUSTER.map(|key| (key, None)));
         wanted.extend([

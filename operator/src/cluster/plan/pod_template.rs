@@ -45,7 +45,7 @@ pub(crate) fn kept(observed: &ObservedCluster, desired: &DesiredCluster, plan: &
             // An agent that reports a version but no `logVersion` neither renews its log nor reports its storage
             // version, which a pending version change may wait for.
             let keeps_log = |seat: &SeatStatus| seat.version.is_some() && seat.log_version.is_none();
-            let silent = silent || desired.versions.next.is_some() && published.seats.iter().any(keeps_log);
+            let silent = silent || (desired.versions.next.is_some() && published.seats.iter().any(keeps_log));
             of_set(live, observed.revision.as_ref(), desired, plan, silent)
         }
         None => of_revision(observed.revision.as_ref()?, desired),

@@ -50,9 +50,10 @@ pub(crate) struct SmallVolumes {
 impl SmallVolumes {
     /// The report after the API server has rejected `request` with the error message `words`.
     pub(crate) fn refused(&self, request: &SizeRequest, words: &str) -> Self {
-        let advice = match words.contains("must support resize") {
-            true => "If the driver supports expansion, set allowVolumeExpansion: true in the StorageClass. Otherwise,",
-            false => "The operator will retry. To cancel,",
+        let advice = if words.contains("must support resize") {
+            "If the driver supports expansion, set allowVolumeExpansion: true in the StorageClass. Otherwise,"
+        } else {
+            "The operator will retry. To cancel,"
         };
         let (pvc, size, words) = (&request.pvc, &self.size, words.trim_end_matches('.'));
         Self {

@@ -40,11 +40,12 @@ pub(super) fn first(
             return is_pending && is_needed && observed.obstacles.contains_key(&seat);
         };
         let is_down = !pod.ready && !pod.terminating;
-        (is_pending || pod.revision.as_deref() != revision(set)) && (pod.stale_token || is_down && is_needed)
+        (is_pending || pod.revision.as_deref() != revision(set)) && (pod.stale_token || (is_down && is_needed))
     };
     let replicas = size.replicas;
-    match (0..replicas).any(awaits_repair) {
-        true => size.held_at(replicas),
-        false => size,
+    if (0..replicas).any(awaits_repair) {
+        size.held_at(replicas)
+    } else {
+        size
     }
 }

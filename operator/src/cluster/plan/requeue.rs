@@ -35,13 +35,16 @@ pub(crate) fn when_settled(
 ) -> Option<Duration> {
     let (spec, certificates) = (&desired.spec, desired.certificates.as_ref());
     // Without TLS in the spec, nothing is renewed for pods that are still to lose it.
-    let renewal = certificates.and_then(|state| match spec.paused || spec.tls.is_none() {
-        true => state.next(now),
-        false => Some(
-            state
-                .next(now)
-                .map_or(state.next_check, |next| next.min(state.next_check)),
-        ),
+    let renewal = certificates.and_then(|state| {
+        if spec.paused || spec.tls.is_none() {
+            state.next(now)
+        } else {
+            Some(
+                state
+                    .next(now)
+                    .map_or(state.next_check, |next| next.min(state.next_check)),
+            )
+        }
     });
     let awaits_certificates = certificates.is_some_and(CertificateState::awaits_certificates);
     // The Secret with the root password may have been deleted.

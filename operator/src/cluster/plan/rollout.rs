@@ -170,7 +170,7 @@ impl<'a> RolloutInput<'a> {
         let memberless =
             reported().filter(|(_, it)| it.member_id.is_none() && has_none(it.phase) && !is_listed(&it.name));
         let await_image = reported().filter(|(_, it)| {
-            it.reason == Reason::EtcdutlMissing.name() || it.quorum == Quorum::Lost && it.lacks(ETCDUTL)
+            it.reason == Reason::EtcdutlMissing.name() || (it.quorum == Quorum::Lost && it.lacks(ETCDUTL))
         });
         let ready = |seat: u32| observed.pods.iter().any(|pod| pod.seat == seat && pod.ready);
         let lost = set.and_then(|set| set.annotations().get(DOWN_SINCE));
@@ -282,7 +282,7 @@ impl<'a> RolloutInput<'a> {
     fn broken(&self, mut outdated: Vec<&'a PodView>) -> Vec<&'a PodView> {
         let is_replaced = |seat: &u32| {
             let pod = self.pods.iter().find(|pod| pod.seat == *seat);
-            pod.is_none_or(|pod| pod.terminating || !pod.ready && !self.is_outdated(pod))
+            pod.is_none_or(|pod| pod.terminating || (!pod.ready && !self.is_outdated(pod)))
         };
         let replaced: Vec<u32> = (0..self.wanted).filter(is_replaced).collect();
         if self.serves && !replaced.is_empty() && !self.has_ready_quorum() {
@@ -297,7 +297,7 @@ impl<'a> RolloutInput<'a> {
             let lasts = pod.unready_since.map(|since| self.now.duration_since(since));
             let has_had_time = lasts.is_some_and(|lasts| lasts >= TIME_TO_COME_BACK);
             let has_nothing_to_lose = fails(pod.seat) || self.memberless.contains(&pod.seat);
-            has_nothing_to_lose || !new_ones_fail && (has_had_time || self.await_image.contains(&pod.seat))
+            has_nothing_to_lose || (!new_ones_fail && (has_had_time || self.await_image.contains(&pod.seat)))
         };
         outdated.retain(|pod| !pod.ready && !pod.terminating && is_gone(pod));
         outdated

@@ -77,9 +77,10 @@ fn problem(set: &StatefulSet, observed: &ObservedCluster, cluster: &ValidSpec) -
         );
     }
     let is_claimed = record.is_some_and(|it| it.data.iter().any(|data| data.contains_key(key::CLUSTER_ID)));
-    let service = match is_claimed {
-        true => observed.recorded_names().peer_service(),
-        false => names.peer_service(),
+    let service = if is_claimed {
+        observed.recorded_names().peer_service()
+    } else {
+        names.peer_service()
     };
     if spec.service_name.as_ref() != Some(&service) {
         return Some(format!(

@@ -45,9 +45,10 @@ pub(super) async fn advance(
             .map(|schedule| schedule.spec.backup(&access.inherited))
             .collect();
     }
-    let settings = match input.builds_job() {
-        true => observe::settings(context, &access, input.restore.job.as_ref()).await?,
-        false => observe::unbounded(context, &access),
+    let settings = if input.builds_job() {
+        observe::settings(context, &access, input.restore.job.as_ref()).await?
+    } else {
+        observe::unbounded(context, &access)
     };
 
     let mut plan = restore::plan(&input, &settings, Timestamp::now());

@@ -157,9 +157,10 @@ impl<'a> Writes<'a> {
             let persists = self
                 .state
                 .timers(self.cluster, |timers| timers.eviction_refused(Instant::now()));
-            return Ok(match persists || matches!(answer, Eviction::Refused(_)) {
-                true => Replacement::Refused(format!("{} cannot be evicted for replacement: {why}", pod.name)),
-                false => Replacement::Waiting,
+            return Ok(if persists || matches!(answer, Eviction::Refused(_)) {
+                Replacement::Refused(format!("{} cannot be evicted for replacement: {why}", pod.name))
+            } else {
+                Replacement::Waiting
             });
         }
         if answer == Eviction::Again {
@@ -215,12 +216,13 @@ impl<'a> Writes<'a> {
     /// Annotates the StatefulSet if its controller fails to create a pod, which ends that controller's backoff.
     async fn wake_stateful_set(&self, applied: &Applied) -> Result<(), ReconcileError> {
         let missing = missing_pods::are_missing(applied.set(), &self.observed.pods);
-        match self
+        if self
             .state
             .timers(self.cluster, |timers| timers.pod_missing(missing, Instant::now()))
         {
-            true => self.target.wake_controller(applied.set()).await,
-            false => Ok(()),
+            self.target.wake_controller(applied.set()).await
+        } else {
+            Ok(())
         }
     }
 

@@ -75,9 +75,10 @@ fn etcd(container: &Container) -> Result<(), Invalid> {
     let mut settings = variables.filter(|variable| variable.name.starts_with("ETCD_"));
     if let Some(variable) = settings.next() {
         // Bitnami's image enables authentication for this variable.
-        let instead = match variable.name.starts_with("ETCD_ROOT_PASSWORD") {
-            true => "spec.auth.enabled and spec.auth.rootPasswordFrom",
-            false => "spec.etcdOptions",
+        let instead = if variable.name.starts_with("ETCD_ROOT_PASSWORD") {
+            "spec.auth.enabled and spec.auth.rootPasswordFrom"
+        } else {
+            "spec.etcdOptions"
         };
         return Err(Invalid::Owned(format!(
             "environment variable {} cannot be set for etcd: use {instead}",

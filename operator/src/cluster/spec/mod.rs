@@ -285,9 +285,10 @@ impl ValidSpec {
             self.deletes_data_with_cluster(),
             crate::pki::REVISION,
         ));
-        match self.inherited.is_empty() {
-            true => certificates,
-            false => digest(&(certificates, &self.inherited)),
+        if self.inherited.is_empty() {
+            certificates
+        } else {
+            digest(&(certificates, &self.inherited))
         }
     }
 

@@ -63,10 +63,11 @@ pub(super) fn not_restored(wanted: Option<&str>, joins: &[String], object: Optio
         ));
     }
     let wanted = wanted?;
-    let is_other = match has_founder {
-        true => record.snapshot.as_deref() != Some(wanted),
+    let is_other = if has_founder {
+        record.snapshot.as_deref() != Some(wanted)
+    } else {
         // The cluster was waiting for the snapshot when a member with data appeared.
-        false => formed.claim.is_none() && record.snapshot.is_some(),
+        formed.claim.is_none() && record.snapshot.is_some()
     };
     (is_other || is_inherited(object)).then(|| {
         format!(

@@ -59,9 +59,10 @@ pub(crate) async fn report_unreleased(
     let owned = !RetainPlan::plan(observed).pvcs.is_empty();
     let status = EtcdClusterStatus {
         observed_generation: observed.published().observed_generation,
-        when_deleted: match owned {
-            true => Some(Retention::Delete.name().to_owned()),
-            false => status.when_deleted,
+        when_deleted: if owned {
+            Some(Retention::Delete.name().to_owned())
+        } else {
+            status.when_deleted
         },
         ..status
     };

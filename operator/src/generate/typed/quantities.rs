@@ -82,9 +82,10 @@ fn ends_in(units: &str) -> String {
 
 /// A check with one condition for values without a unit, and one for those with.
 fn quantity(place: Place, number: &str, unit: &str, must: &str) -> Check {
-    let parses = match place.is_in_list() {
-        true => String::new(),
-        false => format!(" && isQuantity({})", place.path("self")),
+    let parses = if place.is_in_list() {
+        String::new()
+    } else {
+        format!(" && isQuantity({})", place.path("self"))
     };
     Check {
         condition: format!("type(v) == int || {ENDS_IN_DIGIT} ? ({number}) : !v.startsWith('-') && ({unit}){parses}"),

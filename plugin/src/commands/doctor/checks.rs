@@ -141,9 +141,10 @@ fn conditions(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let reported = reported.filter(|condition| said.insert((&condition.reason, &condition.message)));
     reported
         .map(|condition| Diagnosis {
-            severity: match TROUBLES.contains(&condition.type_.as_str()) {
-                true => Severity::Problem,
-                false => Severity::Warning,
+            severity: if TROUBLES.contains(&condition.type_.as_str()) {
+                Severity::Problem
+            } else {
+                Severity::Warning
             },
             sentence: format!("{}: {}", condition.type_, condition.message),
             advice: reason(&condition.reason).and_then(|reason| {
@@ -195,9 +196,10 @@ fn leaders(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let none = answering(examined).any(|(_, figures)| figures.leader.0 == 0);
     let advice = "Check again in a few seconds: an election takes about 1 s. If this persists, check the \
                   network between members.";
-    match none && examined.detail.seats.iter().all(|seat| seat.disk_fault.is_none()) {
-        true => vec![Diagnosis::problem("A member has no leader.", advice)],
-        false => vec![],
+    if none && examined.detail.seats.iter().all(|seat| seat.disk_fault.is_none()) {
+        vec![Diagnosis::problem("A member has no leader.", advice)]
+    } else {
+        vec![]
     }
 }
 

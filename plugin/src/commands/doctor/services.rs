@@ -9,11 +9,10 @@ use crate::look::ClusterLook;
 
 /// Checks the Services for clients and for peers. Without permission to read them, it finds nothing.
 pub(super) async fn examine(kubernetes: &ApiAccess, look: &ClusterLook) -> Vec<Diagnosis> {
-    let advice = match look.cluster.spec.paused {
-        true => {
-            "Set spec.paused to false, so that the operator repairs it. Remove any selector label that you have added."
-        }
-        false => "Check that the operator is running. Remove any selector label that you have added.",
+    let advice = if look.cluster.spec.paused {
+        "Set spec.paused to false, so that the operator repairs it. Remove any selector label that you have added."
+    } else {
+        "Check that the operator is running. Remove any selector label that you have added."
     };
     let pods: Vec<&Pod> = look.pods.values().collect();
     let peers = pods.iter().find_map(|pod| pod.spec.as_ref()?.subdomain.as_deref());

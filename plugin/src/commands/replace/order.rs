@@ -38,7 +38,11 @@ pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -
     let name = look.names.pod(seat);
     let line = look.detail.seats.iter().find(|line| line.name == name);
     let (answers, hangs) = line.map_or((false, false), |line| (line.etcd.is_some(), line.disk_hangs()));
-    let Some(pod) = look.pods.get(&seat).filter(|pod| hangs || !answers && lacks_node(pod)) else {
+    let Some(pod) = look
+        .pods
+        .get(&seat)
+        .filter(|pod| hangs || (!answers && lacks_node(pod)))
+    else {
         return Ok(Way::Delete);
     };
     if hangs && let Some(why) = futile_for_hung_disk(&look.cluster, seat) {
@@ -83,7 +87,7 @@ fn lacks_node(pod: &Pod) -> bool {
     let deadline = pod.metadata.deletion_timestamp.as_ref();
     is("PodScheduled", "False")
         || deadline.is_some_and(|deadline| deadline.0 <= Timestamp::now())
-        || is("Ready", "False") && is("ContainersReady", "True")
+        || (is("Ready", "False") && is("ContainersReady", "True"))
 }
 
 /// Builds the order for a seat whose volume has this UID, or returns why an order would not be carried out.

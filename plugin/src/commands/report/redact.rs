@@ -226,9 +226,12 @@ impl Redaction {
     /// # Errors
     /// There are too many strings to search for.
     pub(super) fn text(&self, text: &str) -> Result<String> {
-        let lines = text.lines().map(|line| match line.contains("environment variable") {
-            true => REMOVED,
-            false => line,
+        let lines = text.lines().map(|line| {
+            if line.contains("environment variable") {
+                REMOVED
+            } else {
+                line
+            }
         });
         let clean: String = lines.flat_map(|line| [line, "\n"]).collect();
         // Logs contain strings in their JSON-escaped form.

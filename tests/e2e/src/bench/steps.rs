@@ -113,9 +113,10 @@ async fn replace(cluster: &Cluster<'_>, size: u32, watched: bool) -> Result<f64>
     settle().await;
     let seat = (cluster.leader().await? + 1) % size;
     let pod = cluster.seat(seat);
-    let _watch = match watched {
-        true => Some(connect(&cluster.address(seat).await?).await?.watch("any", None).await?),
-        false => None,
+    let _watch = if watched {
+        Some(connect(&cluster.address(seat).await?).await?.watch("any", None).await?)
+    } else {
+        None
     };
     let pods: Api<Pod> = Api::namespaced(cluster.cx.world.client.clone(), &cluster.cx.namespace);
     let uid = async || anyhow::Ok(pods.get_metadata_opt(&pod).await?.and_then(|pod| pod.metadata.uid));

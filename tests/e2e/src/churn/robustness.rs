@@ -69,17 +69,18 @@ pub(super) async fn strike_leaders<T>(cluster: &Cluster<'_>, faults: &Faults, as
             tokio::time::sleep(secs(1)).await;
         }
         let Ok(seat) = cluster.leader().await else { continue };
-        let (action, line, count) = match kills {
-            true => (
+        let (action, line, count) = if kills {
+            (
                 Action::Kill(seat, "etcd"),
                 "asked a follower to campaign",
                 &assisted.after_crash,
-            ),
-            false => (
+            )
+        } else {
+            (
                 Action::DeletePod(seat),
                 "asked the successor to campaign",
                 &assisted.planned,
-            ),
+            )
         };
         kills = !kills;
         if let Err(error) = faults.apply(cluster, &action, &mut (seat + 1)).await {

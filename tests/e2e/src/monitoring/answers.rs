@@ -18,9 +18,10 @@ const CHARTS: [&str; 6] = [
 ];
 
 async fn answer(prometheus: &Prometheus, query: &Query, span: Span) -> Result<Vec<Series>> {
-    match query.instant {
-        true => prometheus.now(&query.text).await,
-        false => prometheus.over(span, &query.text).await,
+    if query.instant {
+        prometheus.now(&query.text).await
+    } else {
+        prometheus.over(span, &query.text).await
     }
 }
 

@@ -83,9 +83,12 @@ fn relabelings(name: &str, selector: &Value, endpoint: &Value) -> Vec<Value> {
 /// A rule with the names of Prometheus: `source_labels` for `sourceLabels`.
 fn in_words_of_prometheus(rule: &Map<String, Value>) -> Value {
     let fields = rule.iter().map(|(field, value)| {
-        let letters = field.chars().map(|letter| match letter.is_ascii_uppercase() {
-            true => format!("_{}", letter.to_ascii_lowercase()),
-            false => letter.to_string(),
+        let letters = field.chars().map(|letter| {
+            if letter.is_ascii_uppercase() {
+                format!("_{}", letter.to_ascii_lowercase())
+            } else {
+                letter.to_string()
+            }
         });
         (letters.collect(), value.clone())
     });

@@ -87,12 +87,12 @@ async fn accept(listener: TcpListener, port: u16, seat: u32, link: Link) {
                 IpAddr::V4(v4) if v4.is_loopback() => seat,
                 other => seat_of(other).unwrap_or(seat),
             };
-            let tls = match speaks_tls(&stream).await {
-                // A pod in plain text does not understand it.
-                true if link.tls.is_none() => return,
-                true => link.tls,
-                false => None,
-            };
+            let uses_tls = speaks_tls(&stream).await;
+            // A pod in plain text does not understand it.
+            if uses_tls && link.tls.is_none() {
+                return;
+            }
+            let tls = if uses_tls { link.tls } else { None };
             let link = Link {
                 from: Party::Seat(from),
                 tls,

@@ -83,9 +83,10 @@ fn validate(user: &DeclaredUser) -> Result<(), Problem> {
     if length.is_some_and(|length| !(1..=MAX_PASSWORD_LENGTH).contains(&length)) {
         return Err(Problem::PasswordLength);
     }
-    match user.grants.iter().any(|grant| grant.key.is_empty() && !grant.prefix) {
-        true => Err(Problem::EmptyKey),
-        false => Ok(()),
+    if user.grants.iter().any(|grant| grant.key.is_empty() && !grant.prefix) {
+        Err(Problem::EmptyKey)
+    } else {
+        Ok(())
     }
 }
 
@@ -165,9 +166,10 @@ fn permission_steps(role: &str, grants: &[Grant], entries: &[Permission]) -> (Ve
     }
     for (range, &access) in found.iter().filter(|(range, _)| !wanted.contains_key(range)) {
         let step = Step::Revoke(role.into(), range.clone());
-        match is_covered(range, access, &wanted) {
-            true => extend.push(step),
-            false => revoke.push(step),
+        if is_covered(range, access, &wanted) {
+            extend.push(step)
+        } else {
+            revoke.push(step)
         }
     }
     reduce.append(&mut revoke);

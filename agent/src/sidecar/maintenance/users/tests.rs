@@ -41,9 +41,10 @@ fn shop_and_api() -> [DeclaredUser; 2] {
 impl World {
     /// Whether etcd accepts the request. `who` is `USER:PASSWORD`, or the name in a certificate.
     fn allows(&self, who: &str, request: &str) -> bool {
-        let result = match who.contains(':') {
-            true => self.etcdctl("nobody", &format!("--user={who} {request}")),
-            false => self.etcdctl(who, request),
+        let result = if who.contains(':') {
+            self.etcdctl("nobody", &format!("--user={who} {request}"))
+        } else {
+            self.etcdctl(who, request)
         };
         let refusals = ["permission denied", "authentication failed"];
         let unexpected = |error: &&String| !refusals.iter().any(|words| error.contains(words));

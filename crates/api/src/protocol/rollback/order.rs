@@ -128,9 +128,10 @@ fn read(text: &str) -> Result<Order, String> {
 /// A value that becomes part of a URL's path or of a Job's arguments.
 fn name(key: &str, value: &str) -> Result<String, String> {
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '.' | '_');
-    match value.starts_with(|first: char| first.is_ascii_alphanumeric()) && value.chars().all(is_plain) {
-        true => Ok(value.to_owned()),
-        false => Err(format!("{key}: {value:?} is not a valid name")),
+    if value.starts_with(|first: char| first.is_ascii_alphanumeric()) && value.chars().all(is_plain) {
+        Ok(value.to_owned())
+    } else {
+        Err(format!("{key}: {value:?} is not a valid name"))
     }
 }
 

@@ -123,9 +123,10 @@ impl World {
             late_entries: volume.late_entries && self.bug != Some(Bug::IgnoresLateEntries),
             ..Disk::default()
         };
-        o.launcher = match it.running {
-            true => Launcher::Running,
-            false => Launcher::AwaitingPlan { corrupt: false },
+        o.launcher = if it.running {
+            Launcher::Running
+        } else {
+            Launcher::AwaitingPlan { corrupt: false }
         };
         o.workload = read(api, Workload::Wants(Wanted(SEATS as u32)));
         o.hint = Some(Workload::Wants(Wanted(SEATS as u32)));

@@ -161,9 +161,10 @@ impl Seen<'_> {
     }
 
     pub(super) fn superseded(&self, data: ClusterId) -> Result<(), String> {
-        let successor = match self.o.disk.foreign {
-            true => self.birth()?.cluster.ok_or("the record names no cluster")?,
-            false => self.successor()?.0,
+        let successor = if self.o.disk.foreign {
+            self.birth()?.cluster.ok_or("the record names no cluster")?
+        } else {
+            self.successor()?.0
         };
         let listed = fresh(&self.o.list).is_some_and(|list| list.cluster == successor);
         let answers = self.statuses().any(|status| status.identity.cluster == successor);

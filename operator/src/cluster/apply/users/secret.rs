@@ -74,7 +74,7 @@ impl UserRound<'_> {
             (synced.due, synced.problem) = (Some(self.now), Some((Reason::UserSecretFailed, message)));
         }
         let lacks_password = matches!(provided, Some(Err(_))) && !entries.contains_key(entry::PASSWORD);
-        if lacks_password || found.is_none() && pair.is_none() && synced.problem.is_some() {
+        if lacks_password || (found.is_none() && pair.is_none() && synced.problem.is_some()) {
             return Ok(synced);
         }
         entries.extend(

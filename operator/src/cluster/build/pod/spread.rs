@@ -83,7 +83,7 @@ fn decides_zones(cluster: &DesiredCluster, affinity: &Affinity) -> bool {
 fn includes_own_namespace(cluster: &DesiredCluster, term: &PodAffinityTerm) -> bool {
     let named = term.namespaces.as_deref().unwrap_or_default();
     let is_own = |name: &String| Some(name) == cluster.spec.namespace.as_ref();
-    named.is_empty() && term.namespace_selector.is_none() || named.iter().any(is_own)
+    (named.is_empty() && term.namespace_selector.is_none()) || named.iter().any(is_own)
 }
 
 #[cfg(test)]

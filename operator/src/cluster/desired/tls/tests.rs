@@ -193,9 +193,10 @@ impl World {
     fn reconcile(&mut self, interrupted: bool) {
         let (observed, published) = self.observed();
         let reached = reached(&observed);
-        let wanted = match reached.comes_before(self.wanted) {
-            true => Transport::Both,
-            false => self.wanted,
+        let wanted = if reached.comes_before(self.wanted) {
+            Transport::Both
+        } else {
+            self.wanted
         };
         if reached.check(wanted).is_err() {
             return;

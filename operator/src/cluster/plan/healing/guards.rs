@@ -47,9 +47,10 @@ impl HealingFacts<'_> {
     /// count: its promotion may wait for the removal of the lost member.
     fn is_down(&self, seat: u32) -> bool {
         let votes = |member: &MemberStatus| member.role != Role::Learner;
-        match self.member(seat).is_some_and(votes) {
-            true => !self.has_quorum(seat),
-            false => seat < self.size.size && self.is_without_node(seat),
+        if self.member(seat).is_some_and(votes) {
+            !self.has_quorum(seat)
+        } else {
+            seat < self.size.size && self.is_without_node(seat)
         }
     }
 

@@ -82,7 +82,7 @@ impl HealingFacts<'_> {
         let (seat, name) = (order.seat, self.name(order.seat));
         // The answer is from before the annotation was removed and written again, or from before a recovery.
         let listed = self.member(seat);
-        if self.is_ready(seat) && listed.is_some() || listed.is_some_and(|member| member.id != order.member) {
+        if (self.is_ready(seat) && listed.is_some()) || listed.is_some_and(|member| member.id != order.member) {
             return self.withdraw(order, "the seat has a member again");
         }
         let pvc = self.pvc(seat).filter(|pvc| pvc.uid == order.pvc_uid);

@@ -22,9 +22,10 @@ impl HealthInput<'_> {
             is_current && seat.quorum == Quorum::Ok && seat.has_alarm("CORRUPT")
         };
         let ready = Vec::from_iter(self.current_seats().filter(|seat| self.is_ready(seat)));
-        match ready.iter().all(is_alarmed) {
-            true => self.current_seats().filter(is_alarmed).collect(),
-            false => ready,
+        if ready.iter().all(is_alarmed) {
+            self.current_seats().filter(is_alarmed).collect()
+        } else {
+            ready
         }
     }
 

@@ -400,12 +400,13 @@ impl HealthInput<'_> {
     fn news(&self, seat: &SeatStatus) -> String {
         self.silence(seat).unwrap_or_else(|| {
             // The agent's message suggests a recovery, because it does not know of the quorum.
-            match seat.reason == Reason::NoQuorum.name() && self.quorum() == Quorum::Ok {
-                true => sentence(&SeatStatus {
+            if seat.reason == Reason::NoQuorum.name() && self.quorum() == Quorum::Ok {
+                sentence(&SeatStatus {
                     why: CUT_OFF.into(),
                     ..seat.clone()
-                }),
-                false => sentence(seat),
+                })
+            } else {
+                sentence(seat)
             }
         })
     }

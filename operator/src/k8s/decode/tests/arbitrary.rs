@@ -58,9 +58,10 @@ fn object(schema: &JSONSchemaProps) -> BoxedStrategy<Value> {
         // The API server fills in defaults. An explicit null gets the default, or else means unset.
         let needed = required.contains(name) || property.default.is_some();
         let value = of(property);
-        let value = match needed {
-            true => value.prop_map(Some).boxed(),
-            false => proptest::option::weighted(0.3, value).boxed(),
+        let value = if needed {
+            value.prop_map(Some).boxed()
+        } else {
+            proptest::option::weighted(0.3, value).boxed()
         };
         let (name, default) = (name.clone(), property.default.clone());
         (object, value)

@@ -102,10 +102,12 @@ impl World {
 
     /// Decides one step, applies it and returns it.
     pub(super) fn step(&mut self) -> Step {
-        self.seen.pods = match self.pods.is_empty() {
-            true => Pods::None,
-            false if self.pods.iter().any(|pod| self.is_outdated(pod)) => Pods::Behind,
-            false => Pods::Trust,
+        self.seen.pods = if self.pods.is_empty() {
+            Pods::None
+        } else if self.pods.iter().any(|pod| self.is_outdated(pod)) {
+            Pods::Behind
+        } else {
+            Pods::Trust
         };
         let step = decide(&self.seen, LEAF, self.now);
         match step.change {

@@ -71,9 +71,10 @@ async fn replaced(cx: &Ctx, etcd_checks: bool) -> Result<()> {
         Ok(())
     })
     .await?;
-    match etcd_checks {
-        true => alarm(&plugin, &leader).await?,
-        false => _ = etcdctl(cx, &leader, &format!("compact {}", revision(&cluster).await?)).await?,
+    if etcd_checks {
+        alarm(&plugin, &leader).await?
+    } else {
+        _ = etcdctl(cx, &leader, &format!("compact {}", revision(&cluster).await?)).await?
     }
     let said = until("the status to name the member", secs(300), async || {
         let said = cluster.condition("Degraded").await?;

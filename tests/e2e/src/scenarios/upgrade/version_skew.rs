@@ -107,9 +107,10 @@ async fn skew(cx: &Ctx) -> Result<()> {
     .await?;
     writer.finish(&older).await?;
     newer.check_data("before").await?;
-    match older.has_tls() {
-        true => older.check_data("before").await,
-        false => gets_tls(cx, &older, &after).await,
+    if older.has_tls() {
+        older.check_data("before").await
+    } else {
+        gets_tls(cx, &older, &after).await
     }
 }
 

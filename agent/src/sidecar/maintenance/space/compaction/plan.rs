@@ -248,7 +248,7 @@ impl Compactor {
         let stays = |&(finding, since): &(Finding, Time)| {
             let is_urgent = self.usage.full
                 || matches!(finding, Finding::Full | Finding::FullWithoutHistory | Finding::NoRoom)
-                || finding == Finding::Shortened && self.history.age(self.now) < MINIMUM;
+                || (finding == Finding::Shortened && self.history.age(self.now) < MINIMUM);
             let is_early = self.now.since(since) < STEADY || (self.unsettled > 0 && finding == Finding::LiveData);
             Some(finding) == current || (is_early && !is_urgent)
         };
@@ -275,9 +275,12 @@ impl Compactor {
         if usage.is_nearly_full(false) && usage.used < usage.share(HELD_AT + STEP) {
             return Some(Finding::FreeSpace);
         }
-        recent.map(|_| match self.history.age(self.now) < MINIMUM {
-            true => Finding::BelowMinimum,
-            false => Finding::Shortened,
+        recent.map(|_| {
+            if self.history.age(self.now) < MINIMUM {
+                Finding::BelowMinimum
+            } else {
+                Finding::Shortened
+            }
         })
     }
 

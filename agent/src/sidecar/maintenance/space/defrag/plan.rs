@@ -54,9 +54,10 @@ impl Defragmenter {
         }
         if let Some((at, error, before)) = &self.failure {
             // A full database is retried after a minute, and the backoff doubles with each failure.
-            let pause = match full {
-                true => FAILURE_BACKOFF.min(Duration::from_secs(60 << (*before).min(6))),
-                false => FAILURE_BACKOFF,
+            let pause = if full {
+                FAILURE_BACKOFF.min(Duration::from_secs(60 << (*before).min(6)))
+            } else {
+                FAILURE_BACKOFF
             };
             if facts.now.since(*at) < pause {
                 let minutes = pause.as_secs() / 60;
@@ -71,7 +72,7 @@ impl Defragmenter {
         // Leases expire while the leader is blocked, and a full database grants no new ones.
         let can_lead =
             |it: &Member| it.id != facts.me && !it.learner && it.follows(facts.me) && it.usage().has_headroom();
-        let may_transfer = !full || self.failure.is_none() && facts.members.iter().any(can_lead);
+        let may_transfer = !full || (self.failure.is_none() && facts.members.iter().any(can_lead));
         let would_block_leader = due.id == facts.me && !brief && !facts.moves_clients_of(due);
         if would_block_leader && may_transfer {
             DefragStep::TransferLeadership

@@ -62,9 +62,10 @@ impl Retention {
 
     /// The most entries in memory.
     pub(super) fn entries(self) -> u64 {
-        match self.is_3_5 {
-            true => self.snapshot_count + self.catch_up,
-            false => self.snapshot_count.max(self.catch_up + 100),
+        if self.is_3_5 {
+            self.snapshot_count + self.catch_up
+        } else {
+            self.snapshot_count.max(self.catch_up + 100)
         }
     }
 }

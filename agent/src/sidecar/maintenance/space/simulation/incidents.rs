@@ -225,9 +225,10 @@ fn history_from_before_the_agent_started_is_not_taken_for_live_data() {
             quota: 64 * MIB,
             ..SMALL
         });
-        match is_restored {
-            true => world.etcd.bump(),
-            false => _ = world.unattended(20, Load::Overwrites(1_000, 100)),
+        if is_restored {
+            world.etcd.bump()
+        } else {
+            _ = world.unattended(20, Load::Overwrites(1_000, 100))
         }
         let load = Load::Overwrites(4, 200_000);
         world.unattended(50, load).run(10, Load::Idle).run(3, load);

@@ -58,7 +58,7 @@ impl RaftLog {
         if snapshots {
             (self.snapshot, self.replayed) = (self.index, 0);
         }
-        if snapshots || !self.retention.is_3_5 && (self.index - self.snapshot).is_multiple_of(101) {
+        if snapshots || (!self.retention.is_3_5 && (self.index - self.snapshot).is_multiple_of(101)) {
             let surplus = self.entries.len().saturating_sub(self.retention.catch_up as usize);
             self.in_memory -= self.entries.drain(..surplus).sum::<u64>();
         }

@@ -181,11 +181,11 @@ impl World {
     fn check_status(&mut self) {
         let (message, etcd) = (self.message(), &self.etcd);
         let live = || etcd.live_pages(self.leader) * 100 / etcd.quota;
-        let is_untrue = message.contains("more than half of the space quota") && live() < 50
-            || message.contains("so live data fills") && live() < 89
-            || message.contains("At least 5 minutes") && etcd.second - etcd.oldest < 300
-            || message.contains("The history is compacted")
-                && etcd.data() > etcd.live_pages(self.leader) + etcd.quota / 50;
+        let is_untrue = (message.contains("more than half of the space quota") && live() < 50)
+            || (message.contains("so live data fills") && live() < 89)
+            || (message.contains("At least 5 minutes") && etcd.second - etcd.oldest < 300)
+            || (message.contains("The history is compacted")
+                && etcd.data() > etcd.live_pages(self.leader) + etcd.quota / 50);
         let second = etcd.second;
         if is_untrue && self.untrue.is_none() {
             self.say(&format!("UNTRUE: {message}"));
@@ -198,9 +198,10 @@ impl World {
         let removed = self.etcd.compact(revision);
         self.etcd.commit(self.leader);
         let kept = self.etcd.second - self.etcd.oldest;
-        match removed < self.etcd.quota / 1_000 {
-            true => self.vain_compactions.push(kept),
-            false => self.vain_compactions.clear(),
+        if removed < self.etcd.quota / 1_000 {
+            self.vain_compactions.push(kept)
+        } else {
+            self.vain_compactions.clear()
         }
         self.say(&format!("a compaction removes {} MB, and keeps {kept} s", removed / MB));
     }

@@ -79,9 +79,10 @@ impl World {
         let mut etcdctl = self.etcd.etcdctl(line).into_std();
         etcdctl.args([format!("--cert={folder}/tls.crt"), format!("--key={folder}/tls.key")]);
         let output = etcdctl.current_dir(self.dir.path()).output().unwrap();
-        match output.status.success() {
-            true => Ok(String::from_utf8_lossy(&output.stdout).into()),
-            false => Err(String::from_utf8_lossy(&output.stderr).into()),
+        if output.status.success() {
+            Ok(String::from_utf8_lossy(&output.stdout).into())
+        } else {
+            Err(String::from_utf8_lossy(&output.stderr).into())
         }
     }
 

@@ -173,7 +173,7 @@ impl World {
         let is_settled = self.observed.pods.iter().all(|pod| pod.ready);
         if self
             .is_sound(seat)
-            .unwrap_or(!self.others_are_live(seat) || pod.ready && !is_settled)
+            .unwrap_or(!self.others_are_live(seat) || (pod.ready && !is_settled))
         {
             return Err("the plugin refuses, because another member is down".into());
         }

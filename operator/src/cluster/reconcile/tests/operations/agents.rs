@@ -210,12 +210,12 @@ impl World {
         let may_remove = |seat: &u32| {
             let (live, all) = self.votes(Some(*seat));
             let wanted_stays = voters.iter().any(|it| *it < wanted && self.is_live(*it));
-            !voters.contains(seat) || 2 * live > all && (wanted_stays || !self.is_live(*seat))
+            !voters.contains(seat) || (2 * live > all && (wanted_stays || !self.is_live(*seat)))
         };
         let is_surplus = |seat: &u32| {
             let is_stalled = !voters.contains(seat) && !self.is_live(*seat);
             let is_rejected = self.is_live(*seat) && self.pod(*seat).is_some_and(|pod| pod.stale_token);
-            *seat >= wanted && !is_rejected || is_stalled || self.runs(*seat) && !self.has_data(*seat)
+            (*seat >= wanted && !is_rejected) || is_stalled || (self.runs(*seat) && !self.has_data(*seat))
         };
         if let Some(seat) = seats.iter().copied().filter(is_surplus).rfind(may_remove) {
             self.remove(seat);

@@ -114,7 +114,7 @@ impl World {
         let is_ignored = !pvc.bound || matches!(symptom, Some(Symptom::Ignored | Symptom::Crowds));
         let is_held = is_ignored || symptom == Some(Symptom::NoNode) || self.is_crowded();
         // The scheduler blames a local volume on all other nodes, whatever is wrong on its own.
-        let is_stranded = !is_ignored && (node.is_none() || is_held && pvc.used_by.is_some());
+        let is_stranded = !is_ignored && (node.is_none() || (is_held && pvc.used_by.is_some()));
         let node = node.filter(|_| !is_held);
         self.observed.pods.push(PodView {
             created: Some(self.now),

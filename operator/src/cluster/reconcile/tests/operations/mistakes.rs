@@ -80,7 +80,7 @@ fn run(mut world: World, (field, value, symptom): Setting, moment: Moment, fix: 
         world.wait();
     }
     let ready = world.observed.pods.iter().filter(|pod| pod.ready).count() as i32;
-    if world.accepted != world.observed.cluster.spec || ready == before.size && before.size >= 3 {
+    if world.accepted != world.observed.cluster.spec || (ready == before.size && before.size >= 3) {
         return Err(format!("the mistake has no effect: {}", world.messages()));
     }
     match moment {
@@ -100,9 +100,10 @@ fn run(mut world: World, (field, value, symptom): Setting, moment: Moment, fix: 
         world.wake();
         world.settle()?;
     }
-    match world.commands.iter().any(|command| command == "revert the spec") {
-        true => Err("the correction is refused".into()),
-        false => Ok(world.commands),
+    if world.commands.iter().any(|command| command == "revert the spec") {
+        Err("the correction is refused".into())
+    } else {
+        Ok(world.commands)
     }
 }
 

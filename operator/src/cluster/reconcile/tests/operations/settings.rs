@@ -125,9 +125,10 @@ impl World {
 
     fn pod_symptom(&self, pod: &PodView) -> Option<Symptom> {
         let revision = pod.revision.as_ref()?;
-        match self.starved.iter().any(|it| (it.0, &it.1) == (pod.seat, revision)) {
-            true => Some(Symptom::Fails(Reason::OOMKilled)),
-            false => self.symptom_of(revision),
+        if self.starved.iter().any(|it| (it.0, &it.1) == (pod.seat, revision)) {
+            Some(Symptom::Fails(Reason::OOMKilled))
+        } else {
+            self.symptom_of(revision)
         }
     }
 

@@ -204,9 +204,10 @@ async fn roll_back(
 fn has_database_with(folder: &Path, key: &str) -> Result<bool> {
     for entry in std::fs::read_dir(folder)? {
         let path = entry?.path();
-        let has_it = match path.is_dir() {
-            true => has_database_with(&path, key)?,
-            false => path.ends_with("db") && String::from_utf8_lossy(&std::fs::read(&path)?).contains(key),
+        let has_it = if path.is_dir() {
+            has_database_with(&path, key)?
+        } else {
+            path.ends_with("db") && String::from_utf8_lossy(&std::fs::read(&path)?).contains(key)
         };
         if has_it {
             return Ok(true);

@@ -65,9 +65,12 @@ async fn measure(cx: &Ctx, size: u32, setups: &[Setup], seconds: u32) -> Result<
         targets.push(target(cx, size, *setup).await?);
     }
     let name = |setup: Setup| setup.cluster(cx, size).name();
-    let pairs = setups.windows(2).map(|pair| match pair[0].muster {
-        true => [name(pair[0]), name(pair[1])],
-        false => [name(pair[1]), name(pair[0])],
+    let pairs = setups.windows(2).map(|pair| {
+        if pair[0].muster {
+            [name(pair[0]), name(pair[1])]
+        } else {
+            [name(pair[1]), name(pair[0])]
+        }
     });
     let pairs: Vec<_> = pairs.collect();
     let plan = json!({ "targets": targets, "pairs": pairs, "seconds": seconds, "profiles": folder(cx) });
@@ -89,9 +92,10 @@ async fn create(cx: &Ctx, size: u32, setups: &[Setup]) -> Result<()> {
     }
     for setup in ours {
         let cluster = setup.cluster(cx, size);
-        let mut manifest = match setup.split {
-            true => go_client::manifest(&cluster, size),
-            false => cluster.manifest(size),
+        let mut manifest = if setup.split {
+            go_client::manifest(&cluster, size)
+        } else {
+            cluster.manifest(size)
         };
         manifest["spec"]["tls"] = json!({ "mode": "Auto", "dnsNames": hosts });
         if profiling() {
@@ -126,9 +130,10 @@ async fn create(cx: &Ctx, size: u32, setups: &[Setup]) -> Result<()> {
 
 /// kubeadm's flags (`cmd/kubeadm/app/phases/etcd/local.go`), and Muster's certificate for connecting to peers.
 fn plain_flags(version: &str, split: bool) -> Vec<String> {
-    let (check, experimental) = match version.trim_start_matches('v').starts_with("3.5.") {
-        true => ("--experimental-initial-corrupt-check=true", "experimental-"),
-        false => ("--feature-gates=InitialCorruptCheck=true", ""),
+    let (check, experimental) = if version.trim_start_matches('v').starts_with("3.5.") {
+        ("--experimental-initial-corrupt-check=true", "experimental-")
+    } else {
+        ("--feature-gates=InitialCorruptCheck=true", "")
     };
     let mut flags = vec![
         check.to_owned(),

@@ -23,9 +23,10 @@ pub(super) async fn no_room(cx: &Ctx) -> Result<()> {
     for rolls_back in [false, true] {
         release.helm("upgrade", "etcd.replicaCount=5", false).await?;
         is_pending(&cluster, 4).await?;
-        match rolls_back {
-            true => release.helm.run("rollback", &["--wait"]).await?,
-            false => release.helm("upgrade", "", true).await?,
+        if rolls_back {
+            release.helm.run("rollback", &["--wait"]).await?
+        } else {
+            release.helm("upgrade", "", true).await?
         }
         let last = cluster.converged(3, secs(60)).await?;
         ensure!(last == first, "{first:?} became {last:?}");

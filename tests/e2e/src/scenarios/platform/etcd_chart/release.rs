@@ -61,9 +61,10 @@ impl<'a> Release<'a> {
             .filter(|it| !it.is_empty())
             .flat_map(|it| ["--set", it])
             .collect();
-        match waits {
-            true => self.helm.apply(verb, &values).await,
-            false => self.helm.send(verb, &values).await,
+        if waits {
+            self.helm.apply(verb, &values).await
+        } else {
+            self.helm.send(verb, &values).await
         }
     }
 

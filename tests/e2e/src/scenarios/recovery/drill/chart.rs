@@ -242,9 +242,10 @@ impl<'a> Owner<'a> {
                 "a member serves"
             );
             self.questions += 1;
-            match self.random.random() {
-                true => self.values["startFromSnapshot"]["snapshotFilename"] = json!(choice),
-                false => self.pin(None),
+            if self.random.random() {
+                self.values["startFromSnapshot"]["snapshotFilename"] = json!(choice)
+            } else {
+                self.pin(None)
             }
             self.step(&format!("helm upgrade with {}", self.values["startFromSnapshot"]));
             self.deploy().await?;

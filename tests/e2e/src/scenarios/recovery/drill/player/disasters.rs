@@ -124,9 +124,10 @@ impl Player<'_> {
         .await?;
         let end = Origin::Until(self.backups.points.newest(), Form::End);
         self.heal().await?;
-        match keeps_record {
-            true => steps::delete_with_volumes(&cluster).await?,
-            false => steps::discard(&cluster).await?,
+        if keeps_record {
+            steps::delete_with_volumes(&cluster).await?
+        } else {
+            steps::discard(&cluster).await?
         }
         self.apply(origin).await?;
         if keeps_record {
