@@ -50,13 +50,13 @@ impl EndpointStatus {
 #[derive(Debug, Deserialize)]
 struct EndpointAnswer {
     #[serde(rename = "Status")]
-    status: EndpointStatus,
+    status: PrintedStatus,
 }
 
 /// etcdctl omits fields with zero values.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-struct EndpointStatus {
+struct PrintedStatus {
     header: AnswerHeader,
     version: String,
     leader: u64,

@@ -134,7 +134,7 @@ pub enum Cure {
     /// Make the other changes with the present PVC template, and change that afterwards.
     VolumesLater,
     /// Replace the PVC template, and make the PVCs match it.
-    ChangeVolumes(VolumeChanges),
+    ChangeVolumes(Box<VolumeChanges>),
     /// Create an ephemeral cluster again that has never started.
     StartAgain,
     /// Replace this seat's PVC, which has no volume.

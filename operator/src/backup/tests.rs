@@ -122,7 +122,7 @@ fn restore() -> Job {
         key: "prod/db/1-12".into(),
         version: "3.6.16".parse().unwrap(),
     };
-    with_setting(|setting| setting.restore(Default::default(), &Restore::default(), &store, &step))
+    with_setting(|setting| setting.restore(Default::default(), &Restore::default(), &store, &step, false))
 }
 
 /// A Job of each sort, with the name of its resource.
@@ -285,7 +285,8 @@ fn added_metadata_is_on_every_object_and_replaces_no_label_of_muster() {
             Default::default(),
             &restore,
             &spec.store,
-            &step
+            &step,
+            false
         ))),
     ];
     let pods = jobs.iter().map(|job| (&job["spec"]["template"], Value::Null));
@@ -333,7 +334,7 @@ fn a_target_is_resolved_and_then_replayed_on_a_scratch_volume() {
     };
     let store = schedule().spec.template.store;
     let pod = |step| {
-        let job = with_setting(|setting| setting.restore(Default::default(), &restore, &store, &step));
+        let job = with_setting(|setting| setting.restore(Default::default(), &restore, &store, &step, false));
         job.spec.unwrap().template.spec.unwrap()
     };
     let resolve = pod(RestoreStep::ResolvePoint {

@@ -53,13 +53,14 @@ impl Executor {
         let own_token_key = self.own_token_key(member, plan)?;
         let (options, data_dir) = (self.ctx.config.options()?, self.ctx.config.data_dir());
         let common_name = self.ctx.names.member_common_name(&self.ctx.config.namespace);
+        let peer_url = member.observed.me.peer_url.clone();
         let seat = SeatFlags {
             certificates: &self.ctx.config.certificates,
             common_name: (!beside_others).then_some(&common_name),
             migrating: beside_others,
             name: &self.ctx.config.pod,
             data_dir: &data_dir,
-            peer_url: &member.observed.me.peer_url,
+            peer_url: &peer_url,
             http_port: self.ctx.config.http_port,
             ipv6: self.ctx.config.pod_ip.is_ipv6(),
             options: &options,

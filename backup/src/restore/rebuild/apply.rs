@@ -73,7 +73,7 @@ fn apply(replay: &mut Replay, segment: Segment, target: i64) -> Result<(), Repla
     for revision in segment.revisions.into_iter().filter(|it| wanted.contains(&it.number)) {
         let (number, records) = (revision.number, encode(revision));
         let events = records.iter().map(|(deleted, bytes)| {
-            if deleted {
+            if *deleted {
                 Event::Delete(bytes)
             } else {
                 Event::Put(bytes)

@@ -108,18 +108,18 @@ async fn a_truncated_or_corrupt_upload_leaves_no_files() {
 async fn a_database_above_the_quota_is_refused_with_the_flag_to_set() {
     let folder = tempfile::tempdir().unwrap();
     let (_upload, address, _) = open(folder.path()).await;
-    let large = include_bytes!("../../../../tests/corpus/database/etcd-3.7.3-with-a-branch.db");
+    let large = include_bytes!("../../../../../tests/corpus/database/etcd-3.7.3-with-a-branch.db");
     let answer = send(address, large.len(), large).await;
     assert!(answer.starts_with("HTTP/1.1 400"), "{answer}");
     assert!(answer.contains("--quota-backend-bytes=57344"), "{answer}");
     assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0);
-    let small = include_bytes!("../../../../tests/corpus/database/etcd-3.6.16.db");
+    let small = include_bytes!("../../../../../tests/corpus/database/etcd-3.6.16.db");
     assert!(send(address, small.len(), small).await.starts_with("HTTP/1.1 200"));
 }
 
 #[tokio::test]
 async fn only_a_database_for_the_current_request_is_staged() {
-    let small = include_bytes!("../../../../tests/corpus/database/etcd-3.6.16.db");
+    let small = include_bytes!("../../../../../tests/corpus/database/etcd-3.6.16.db");
     for (id, body, answer, files) in [
         ("b", &[][..], "HTTP/1.1 404", 0),
         ("a", &snapshot()[..], "HTTP/1.1 400", 0),

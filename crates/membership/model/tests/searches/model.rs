@@ -157,15 +157,15 @@ fn a_leader_that_miscounts_is_replaced_during_a_scaling() {
 
 /// Applies moves to a cluster at rest, and leaves it this many faults.
 fn after(model: &mut Model, moves: &[Move], faults: u8) -> State {
-    let seats = model.settings.seats.try_into().unwrap();
+    let seats = model.settings.seats.try_into().expect("few seats");
     let start = State {
         faults: 9,
         scalings: 9,
         ..model.at_rest(seats)
     };
-    let end = moves
-        .iter()
-        .fold(start, |state, next| model.apply(&state, *next).unwrap().state);
+    let end = moves.iter().fold(start, |state, next| {
+        model.apply(&state, *next).expect("a possible move").state
+    });
     State {
         faults,
         scalings: 0,

@@ -184,6 +184,7 @@ impl Cluster {
             corrupt: false,
             is_at_fault: false,
             revision: self.revision,
+            unapplied: 0,
         }
     }
 }
