@@ -213,7 +213,13 @@ impl Found {
         next.pods.retain(|seat, _| !changes.unbound.contains(seat));
         next.pvcs.retain(|seat, _| !changes.unbound.contains(seat));
         if can_replace && decide(names, &next, change).is_ok() {
-            Some(Cure::ChangeVolumes(changes))
+            return Some(Cure::ChangeVolumes(Box::new(changes)));
+        }
+        // A voter whose new PVC got no volume blocks a scale-down, and only this change repairs it.
+        let voters = Votes::of(self).replicas();
+        let repairs_voter = changes.unbound.iter().any(|seat| *seat < voters);
+        if repairs_voter && change.replicas < voters {
+            Some(Cure::ScaleLater(voters))
         } else {
             Some(Cure::VolumesLater)
         }
@@ -337,7 +343,9 @@ impl Found {
         // No check runs when the rollout resumes, and only three members can spare a copy.
         let lasts = |seat| !change.ephemeral && self.pvcs.get(&seat).is_some_and(|pvc| !pvc.terminating);
         let can_spare_copies = replicas >= 3 && 2 * first.len() < replicas.min(votes.replicas()) as usize;
-        let is_safe = first.iter().all(may_end) && (can_spare_copies || (0..replicas).all(lasts));
+        // New pods that never start would pass for voters at the gate, which would then refuse the correction.
+        let may_lose_copies = can_spare_copies && change.replicas <= self.replicas();
+        let is_safe = first.iter().all(may_end) && (may_lose_copies || (0..replicas).all(lasts));
         let helps = self.set.is_some() && !(first.is_empty() && leaving.is_empty());
         (helps && is_safe).then_some(Cure::PauseRollout {
             replicas,

@@ -144,7 +144,9 @@ impl World {
             Cure::ScaleFirst(replicas) => {
                 self.helm(Values { replicas, ..present })
                     .map_err(|refusal| refusal.cause)?;
-                self.follow(&Step::AwaitRollout, values)?;
+                if self.voters() != replicas {
+                    return Err("the members do not join".into());
+                }
                 Values { replicas, ..values }
             }
             cure => {
