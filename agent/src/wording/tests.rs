@@ -8,11 +8,12 @@ use muster_api::reasons::cure::Site;
 use super::*;
 
 /// What runs only at the request of an EtcdCluster: its status, users, healing, migrations and rollbacks.
-const OPERATOR_ONLY: [&str; 12] = [
+const OPERATOR_ONLY: [&str; 13] = [
     "kubernetes/publish.rs",
     "kubernetes/declared_users.rs",
     "maintenance/auth.rs",
     "observe/old_users.rs",
+    "rollback/observe.rs",
     "starting/migration.rs",
     "launcher/headroom.rs",
     "volume/staged.rs",

@@ -61,7 +61,13 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ quote $name }}]
-    verbs: [get{{ if $keepsSecret }}, patch{{ end }}]
+    verbs: [get]
+  {{- end }}
+  {{- if $keepsSecret }}
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ quote $name }}]
+    verbs: [patch]
   {{- end }}
   - apiGroups: [""]
     resources: [pods]

@@ -59,7 +59,8 @@ pub(crate) fn affected_pod<'a>(reason: R, lines: &'a [Line], seats: &'a [SeatLin
     if reason == R::MembersShareZone {
         let placed = seats
             .iter()
-            .filter_map(|seat| Some((seat.name.as_str(), seat.zone.as_deref()?)));
+            .filter_map(|seat| Some((seat.name.as_str(), seat.zone.as_deref()?)))
+            .filter(|(_, zone)| !zone.is_empty());
         return SharedZone::find(seats.len().try_into().ok()?, &Vec::from_iter(placed))?.pod_to_move();
     }
     let of_seat = [

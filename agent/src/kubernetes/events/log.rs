@@ -193,6 +193,28 @@ pub(crate) fn history_shortened(seat: Seat, kept: Duration, warning: bool) -> Se
     }
 }
 
+/// The Event for a root password that is unusable or that etcd rejects.
+pub(crate) fn authentication_unsettled(seat: Seat, why: &str) -> SeatEvent {
+    SeatEvent {
+        warning: true,
+        reason: Reason::AuthenticationUnsettled,
+        note: why.to_owned(),
+        seat,
+        member: None,
+    }
+}
+
+/// The Event for a full database that the agents cannot free, with the `cause` of that.
+pub(crate) fn database_full(seat: Seat, cause: &str) -> SeatEvent {
+    SeatEvent {
+        warning: true,
+        reason: Reason::DatabaseFull,
+        note: format!("the database has reached its quota, and etcd rejects writes. {cause}"),
+        seat,
+        member: None,
+    }
+}
+
 fn joins_external_cluster(observed: &Observed) -> bool {
     let record = observed.known_record();
     record.is_some_and(|birth| birth.phase == BirthPhase::Unclaimed && !birth.joins.is_empty())

@@ -36,7 +36,7 @@ use super::member::LocalMember;
 use super::metrics::AgentMetrics;
 use super::sickness::SicknessReport;
 use crate::kubernetes::events::SeatEvent;
-use crate::kubernetes::events::log::EventLog;
+use crate::kubernetes::events::log::{EventLog, authentication_unsettled, database_full};
 use crate::kubernetes::{EventWriter, LeaderView, Publisher};
 use crate::process::runtime::send_change;
 
@@ -168,23 +168,11 @@ impl Reporter {
             return None;
         }
         let state = self.state.as_ref()?;
-        let (reason, note) = if state.reason == Some(Reason::AuthenticationUnsettled) {
-            (Reason::AuthenticationUnsettled, state.why.clone())
-        } else if let Some(cause) = maintenance.space.why_still_full(now) {
-            (
-                Reason::DatabaseFull,
-                format!("the database has reached its quota, and etcd rejects writes. {cause}"),
-            )
-        } else {
-            return None;
-        };
-        Some(SeatEvent {
-            warning: true,
-            reason,
-            note,
-            seat: self.ctx.seat,
-            member: None,
-        })
+        if state.reason == Some(Reason::AuthenticationUnsettled) {
+            return Some(authentication_unsettled(self.ctx.seat, &state.why));
+        }
+        let cause = maintenance.space.why_still_full(now)?;
+        Some(database_full(self.ctx.seat, &cause))
     }
 
     /// The decision's reason and message, with what the core does not know.

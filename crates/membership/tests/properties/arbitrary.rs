@@ -309,11 +309,20 @@ fn decode_observed(bytes: &[u8]) -> Observed {
     match bytes[0] % 16 {
         3 => c.seeking_turn(&mut o),
         4 => leaving(c, &mut o),
+        5 => founding(c, &mut o),
         9 => c.healing(&mut o),
         12 => recovering(c, &mut o),
         _ => {}
     }
     o
+}
+
+/// Makes the seat the first one, with an empty volume and a fresh birth record. It would rarely hold the bootstrap claim by chance.
+fn founding(c: &mut Choices<'_>, o: &mut Observed) {
+    o.me = me(0);
+    o.disk = Disk::default();
+    o.launcher = Launcher::AwaitingPlan { corrupt: false };
+    o.birth = Reading::saw(NOW, c.birth(0));
 }
 
 /// Adds the inputs of the workarounds for etcd's defects.

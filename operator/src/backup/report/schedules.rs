@@ -82,7 +82,7 @@ pub(crate) fn blocks_schedule(reason: &str) -> bool {
         Reason::RefusedByKubernetes,
         Reason::ScheduleBlocked,
     ];
-    blocking.map(Reason::name).contains(&reason)
+    blocking.iter().any(|blocks| blocks.name() == reason)
 }
 
 /// The message about a schedule that cannot start backups.

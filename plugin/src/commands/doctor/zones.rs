@@ -89,7 +89,10 @@ mod tests {
     fn the_doctor_says_which_member_to_move_and_how() {
         let (example, detail) = (healthy(), in_zones(["a", "a", "b"]));
         let warning = condition(&shared(&example.cluster, &detail).unwrap(), 3);
-        let found = examined(&example, |detail| detail.conditions.extend(warning));
+        let found = examined(&example, |shown| {
+            *shown = detail;
+            shown.conditions.extend(warning);
+        });
         assert_eq!((found.len(), found[0].severity), (1, Severity::Warning));
         let advice = found[0].advice.as_ref().unwrap();
         assert!(advice.contains("kubectl muster replace db db-1"), "{advice}");
