@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use futures::future::try_join_all;
 use rustix::process::Signal;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -18,7 +18,7 @@ use crate::helm::Helm;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::many_keys::{fill_with_spare, free_spare_keys, metric, small_files};
 use crate::scenarios::shared::plugin::Plugin;
-use crate::scenarios::shared::replace::replace;
+use crate::scenarios::shared::replace::{replace, replace_pod};
 use crate::scenarios::shared::steady::Load;
 use crate::scenarios::shared::steps::{etcd_of, reason};
 use crate::wait::{secs, until, until_every};
@@ -27,6 +27,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Main, "defrag-unnoticed", "without an operator, each member of a large database is defragmented while it has no clients and takes none", automatic)
         .every_version().within(600).needs(&[Tool::ClientLoad, Tool::Helm]),
     scenario!(Hard, "defrag-interrupted", "during the plugin's defragmentation etcd is killed, and later the other pods are deleted: they wait, and no write is lost", interrupted)
+        .within(600).needs(&[Tool::ClientLoad]),
+    scenario!(Hard, "defrag-power-loss", "a volume loses its unsynced writes during the copy: the same member returns with all data", power_loss)
         .within(600).needs(&[Tool::ClientLoad]),
 ];
 
@@ -159,4 +161,48 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
     ensure!(after == before, "{before:?} became {after:?}");
     ensure!(etcd.folder().exists(), "the defragmentation was cut short");
     load.verify(cx).await
+}
+
+/// Shutting the file system down drops what etcd has not synced, as a power loss does.
+async fn power_loss(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["defragmentation"] = json!({ "mode": "Manual" });
+    manifest["spec"]["storage"] = json!({ "size": "2Gi", "quota": "512Mi", "storageClassName": "sized" });
+    cx.kubectl.apply(&manifest).await?;
+    let before = cluster.converged(3, secs(180)).await?;
+    fill_with_spare(&cluster, LIVE, 0).await?;
+    cluster.lead_from(2).await?;
+    let load = Load::with_leases(&cluster, 100).await?;
+
+    let cut_power = async {
+        copies(&cluster, 0).await?;
+        let etcd = etcd_of(&cluster, 0)?;
+        etcd.signal(Signal::STOP)?;
+        cx.fault(&format!("fail-disk {}", cluster.path(0))).await?;
+        etcd.signal(Signal::KILL)
+    };
+    let plugin = Plugin::new(cx)?;
+    let (output, ()) = tokio::try_join!(plugin.run("defrag demo"), cut_power)?;
+    ensure!(!output.status.success(), "the plugin reports success");
+    replace_pod(&cluster, 0).await?;
+    let after = cluster.converged(3, secs(120)).await?;
+    ensure!(after == before, "{before:?} became {after:?}");
+
+    load.verify(cx).await?;
+    let revision = cluster.client().await?.put("last", "", None).await?;
+    let revision = revision.header().context("no header")?.revision();
+    let hashes = until("the members' hashes", secs(60), async || {
+        let command = format!("exec demo-1 -c etcd -- etcdctl endpoint hashkv --cluster --rev={revision} -w json");
+        let answers: Vec<Value> = serde_json::from_str(&cx.kubectl.run_line(&command).await?)?;
+        Ok(Vec::from_iter(
+            answers.iter().map(|answer| answer["HashKV"]["hash"].as_u64()),
+        ))
+    })
+    .await?;
+    ensure!(
+        hashes[0].is_some() && hashes == [hashes[0]; 3],
+        "the members' data differs: {hashes:?}"
+    );
+    Ok(())
 }
