@@ -128,14 +128,22 @@ impl<'a> Queue<'a> {
         let (me, voters) = (self.observed.me.seat, self.list.voters().count());
         let (seats, external) = self.remaining();
         let awaited = |seat: &Seat| *seat != me && !seats.contains(seat) && self.may_return(*seat, hook_since);
-        let (absent, joining): (Vec<_>, Vec<_>) =
-            self.wanted.seats().filter(awaited).partition(|it| self.list.votes(*it));
-        let coming = absent.len() + joining.len();
-        if seats.len() + external < quorum(voters) {
-            return if seats.len() + external + coming < quorum(voters + joining.len()) {
+        let (absent, joining): (Vec<_>, Vec<_>) = self
+            .wanted
+            .seats()
+            .filter(awaited)
+            .partition(|seat| self.list.votes(*seat));
+        let staying = seats.len() + external;
+        if staying < quorum(voters) {
+            let leaving = self.leaving_voters_besides(&seats);
+            let eventual_quorum = quorum(voters + joining.len() - leaving.len());
+            let coming = [absent, joining].concat();
+            return if staying + coming.len() < eventual_quorum {
                 Verdict::Hopeless
+            } else if coming.is_empty() {
+                self.after_removal(&leaving)
             } else {
-                self.after_return(&[absent, joining].concat())
+                self.after_return(&coming)
             };
         }
         if !self.has_mesh(&seats, quorum(voters).saturating_sub(external)) {
@@ -169,6 +177,13 @@ impl<'a> Queue<'a> {
             .filter(|(id, _)| live.following_one_leader.contains(id));
         let (seats, external): (Vec<_>, Vec<_>) = remaining.map(|(_, voter)| voter.seat).partition(Option::is_some);
         (seats.into_iter().flatten().collect(), external.len())
+    }
+
+    /// The unwanted seats whose voters are not among the `serving` ones. Their removal lowers the quorum.
+    fn leaving_voters_besides(&self, serving: &[Seat]) -> Vec<Seat> {
+        let seats = self.list.voters().filter_map(|(_, voter)| voter.seat);
+        let is_leaving = |seat: &Seat| !self.wanted.wants(*seat) && !serving.contains(seat);
+        seats.filter(is_leaving).collect()
     }
 
     fn leads(&self, seat: Seat) -> bool {
@@ -217,6 +232,12 @@ impl<'a> Queue<'a> {
         let pods = Vec::from_iter(named.map(|seat| self.pod(*seat)));
         let verb = if pods.len() == 1 { "is" } else { "are" };
         Verdict::After(format!("{} {verb} back", pods.join(" and ")))
+    }
+
+    fn after_removal(&self, seats: &[Seat]) -> Verdict {
+        let pods = Vec::from_iter(seats.iter().map(|seat| self.pod(*seat)));
+        let verb = if pods.len() == 1 { "has" } else { "have" };
+        Verdict::After(format!("{} {verb} left", pods.join(" and ")))
     }
 
     /// Names the first link between the two groups that is missing, if one is.
