@@ -152,24 +152,7 @@ impl View {
             hook_waits: self.hook_waits,
             // In the model, the container stops in the same move that releases the hook.
             container_ends: self.hook_waits,
-            disk: Disk {
-                wal: self.wal.map(|id| self.identity(id)),
-                join: self.join.map(|id| self.identity(id)),
-                wal_seen: self.wal_seen,
-                leftovers: self.leftovers,
-                nameless: false,
-                tombstone: self.tombstone.map(|id| self.identity(id)),
-                former_name: self.gave_back.then(|| "once mine".into()),
-                corrupt_before: self.corrupt_before,
-                claimed: None,
-                late_entries: false,
-                foreign: false,
-                foreign_revision: 0,
-                of_another: false,
-                snapshot: None,
-                unreadable: None,
-                rollback: core::RollbackNotes::default(),
-            },
+            disk: self.disk(),
             launcher: if self.running {
                 Launcher::Running
             } else {
@@ -214,6 +197,27 @@ impl View {
             // The model has no clients.
             drained: true,
             token: token(self.claims + 1),
+        }
+    }
+
+    fn disk(&self) -> Disk {
+        Disk {
+            wal: self.wal.map(|id| self.identity(id)),
+            join: self.join.map(|id| self.identity(id)),
+            wal_seen: self.wal_seen,
+            leftovers: self.leftovers,
+            nameless: false,
+            tombstone: self.tombstone.map(|id| self.identity(id)),
+            former_name: self.gave_back.then(|| "once mine".into()),
+            corrupt_before: self.corrupt_before,
+            claimed: None,
+            late_entries: false,
+            foreign: false,
+            foreign_revision: 0,
+            of_another: false,
+            snapshot: None,
+            unreadable: None,
+            rollback: core::RollbackNotes::default(),
         }
     }
 

@@ -36,18 +36,7 @@ pub(crate) fn join_external(observed: &Observed, birth: &Birth, now: Time) -> Re
     if let Some(url) = missing.min_by_key(|url| denial(observed, url, now).is_some()) {
         return Err(wait(Reason::NoMemberAnswers, no_answer(observed, url, now)));
     }
-    // etcd would accept the `MemberAdd`, and the new member would then fail to start.
-    if let Some(VersionGap { there, here, fitting }) = &observed.version_gap {
-        let remedy = match fitting {
-            Some(release) => format!("set spec.version to {release} or another patch release of that minor version"),
-            None => {
-                "that version is not supported: upgrade the old cluster if it is too old, or Muster if it is too new"
-                    .to_owned()
-            }
-        };
-        let why = format!("the cluster to join runs etcd {there}, but the new members would run {here}: {remedy}");
-        return Err(Draft::wait(Phase::Refused, Reason::VersionMismatch, why, REST_INTERVAL).reading(all));
-    }
+    version_fits(observed).map_err(|refusal| refusal.reading(all))?;
     limits_fit(observed).map_err(|refusal| refusal.reading(all))?;
     let list = observed.list.need(now, &all, |cause| {
         wait(
@@ -88,6 +77,21 @@ pub(crate) fn join_external(observed: &Observed, birth: &Birth, now: Time) -> Re
     );
     let named = Action::RepublishBirth { cluster: list.cluster };
     Ok(Draft::act(Phase::Joining, Reason::Joining, why, [named]).reading([Need::Birth]))
+}
+
+/// Returns `Ok` only if this seat's etcd can join the external cluster. etcd would accept the `MemberAdd`, and the new member would
+/// then fail to start.
+fn version_fits(observed: &Observed) -> Result<(), Draft> {
+    let Some(VersionGap { there, here, fitting }) = &observed.version_gap else {
+        return Ok(());
+    };
+    let remedy = match fitting {
+        Some(release) => format!("set spec.version to {release} or another patch release of that minor version"),
+        None => "that version is not supported: upgrade the old cluster if it is too old, or Muster if it is too new"
+            .to_owned(),
+    };
+    let why = format!("the cluster to join runs etcd {there}, but the new members would run {here}: {remedy}");
+    Err(Draft::wait(Phase::Refused, Reason::VersionMismatch, why, REST_INTERVAL))
 }
 
 /// Returns `Ok` only if a member with this seat's limits harms neither the external cluster nor its clients.

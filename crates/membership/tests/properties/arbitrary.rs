@@ -257,14 +257,7 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         hook_waits,
         container_ends: hook_waits || c.rarely(6),
         disk: c.disk(seat),
-        launcher: match c.up_to(16) {
-            15 => Launcher::Absent,
-            14 => Launcher::Blocked,
-            13 => Launcher::AwaitingPlan { corrupt: true },
-            12 => Launcher::LockFails { why: "no".into() },
-            n if n % 2 == 0 => Launcher::AwaitingPlan { corrupt: false },
-            _ => Launcher::Running,
-        },
+        launcher: launcher(c),
         workload: c.reading(Choices::workload),
         hint: (!c.rarely(8)).then(|| c.workload()),
         replicas: c.rarely(2).then(|| c.up_to(6).into()),
@@ -315,6 +308,17 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         _ => {}
     }
     o
+}
+
+fn launcher(c: &mut Choices<'_>) -> Launcher {
+    match c.up_to(16) {
+        15 => Launcher::Absent,
+        14 => Launcher::Blocked,
+        13 => Launcher::AwaitingPlan { corrupt: true },
+        12 => Launcher::LockFails { why: "no".into() },
+        n if n % 2 == 0 => Launcher::AwaitingPlan { corrupt: false },
+        _ => Launcher::Running,
+    }
 }
 
 /// Makes the seat the first one, with an empty volume and a fresh birth record. It would rarely hold the bootstrap claim by chance.

@@ -155,8 +155,7 @@ pub(crate) async fn observe(
     };
     let cluster = decode::read(cluster.0)?;
     let has_selector = set.as_ref().is_some_and(|set| format_v1::has_selector(set, &names));
-    let is_legacy = |record: &ConfigMap| has_v1_labels(&record.metadata, &names);
-    let was_legacy = has_selector || record.as_ref().is_some_and(is_legacy);
+    let was_legacy = has_selector || is_legacy(record.as_ref(), &names);
     // If the StatefulSet is missing, its pods of format version 1 may still run.
     let (found, legacy_selector) = if has_selector || (was_legacy && set.is_none()) {
         with_legacy_pods(&pods, &names, found, has_selector).await?
@@ -197,6 +196,11 @@ pub(crate) async fn observe(
         obstacles,
         legacy_selector,
     }))
+}
+
+/// Whether the birth record has the labels of format version 1.
+fn is_legacy(record: Option<&ConfigMap>, names: &Names) -> bool {
+    record.is_some_and(|record| has_v1_labels(&record.metadata, names))
 }
 
 /// Adds the pods that have only the labels of format version 1. Returns all pods, and whether they need that selector.

@@ -35,30 +35,16 @@ impl HealthInput<'_> {
     /// without them. Pods that are merely unready are reported only if the cluster is not `progressing`.
     pub(super) fn trouble(&self, quorum: Quorum, progressing: bool) -> Option<Trouble> {
         let trouble = |reason, message| Some(Trouble { reason, message });
-        let record = self.names().birth_record();
-        if self.record_missing {
-            let message = format!(
-                "ConfigMap {record} is missing, and no agent has published the cluster ID yet. No member can join \
-                 until one does."
-            );
-            return trouble(Reason::BirthRecordMissing, message);
-        }
-        if let Some(damage) = &self.record_damage {
-            let message =
-                format!("ConfigMap {record} cannot be read, so no member can join until it is corrected: {damage}.");
-            return trouble(Reason::BirthRecordDamaged, message);
+        if let Some(trouble) = self.birth_record_trouble() {
+            return Some(trouble);
         }
         let refused = self.status.seats.iter().find(|seat| seat.phase == SeatPhase::Refused);
         if let Some(seat) = refused {
             let message = self.refused_copy().or_else(|| self.disk_fault(&seat.name));
             return trouble(Reason::SeatRefused, message.unwrap_or_else(|| sentence(seat)));
         }
-        if let Some(seat) = self
-            .status
-            .seats
-            .iter()
-            .find(|seat| seat.reason == Reason::AuthenticationUnsettled.name())
-        {
+        let lacks_password = |seat: &&SeatStatus| seat.reason == Reason::AuthenticationUnsettled.name();
+        if let Some(seat) = self.current_seats().find(lacks_password) {
             return trouble(Reason::AuthenticationUnsettled, sentence(seat));
         }
         if let Some(message) = self.lost_certificates() {
@@ -109,6 +95,26 @@ impl HealthInput<'_> {
         }
         let message = self.unsettled_auth()?;
         trouble(Reason::AuthenticationUnsettled, message)
+    }
+
+    fn birth_record_trouble(&self) -> Option<Trouble> {
+        let record = self.names().birth_record();
+        if self.record_missing {
+            return Some(Trouble {
+                reason: Reason::BirthRecordMissing,
+                message: format!(
+                    "ConfigMap {record} is missing, and no agent has published the cluster ID yet. No member can join \
+                     until one does."
+                ),
+            });
+        }
+        let damage = self.record_damage.as_ref()?;
+        Some(Trouble {
+            reason: Reason::BirthRecordDamaged,
+            message: format!(
+                "ConfigMap {record} cannot be read, so no member can join until it is corrected: {damage}."
+            ),
+        })
     }
 
     /// The message about why the operator or the agents cannot bring authentication to the requested state.
