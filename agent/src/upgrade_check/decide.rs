@@ -334,6 +334,10 @@ impl Found {
         if votes.down == 0 && change.replicas > self.replicas().max(2) {
             return Some(Cure::ScaleFirst(change.replicas));
         }
+        // New pods that never start would pass for voters at the gate, which would then refuse the correction.
+        if change.ephemeral && votes.down > 0 && change.replicas > self.replicas() {
+            return Some(Cure::ScaleLater(self.replicas()));
+        }
         let replicas = self.replicas().min(change.replicas);
         let is_down = |seat: &u32| self.pods.get(seat).is_none_or(|pod| !pod.facts.ready);
         // A seat above the voters may have joined by the time that the commands run. The rollout begins there anyway.
@@ -343,9 +347,7 @@ impl Found {
         // No check runs when the rollout resumes, and only three members can spare a copy.
         let lasts = |seat| !change.ephemeral && self.pvcs.get(&seat).is_some_and(|pvc| !pvc.terminating);
         let can_spare_copies = replicas >= 3 && 2 * first.len() < replicas.min(votes.replicas()) as usize;
-        // New pods that never start would pass for voters at the gate, which would then refuse the correction.
-        let may_lose_copies = can_spare_copies && change.replicas <= self.replicas();
-        let is_safe = first.iter().all(may_end) && (may_lose_copies || (0..replicas).all(lasts));
+        let is_safe = first.iter().all(may_end) && (can_spare_copies || (0..replicas).all(lasts));
         let helps = self.set.is_some() && !(first.is_empty() && leaving.is_empty());
         (helps && is_safe).then_some(Cure::PauseRollout {
             replicas,

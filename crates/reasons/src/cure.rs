@@ -125,7 +125,7 @@ pub enum Cure {
         /// The pods that a scale-down must remove first.
         leaving: Vec<u32>,
     },
-    /// Make the other changes with this many replicas, and scale down afterwards.
+    /// Make the other changes with this many replicas, and change their number afterwards.
     ScaleLater(u32),
     /// Scale up to this many replicas, and make the other changes afterwards.
     ScaleFirst(u32),
@@ -187,7 +187,7 @@ impl VolumeChanges {
         if !self.unfit.is_empty() {
             steps.push(Step::AwaitRollout);
         }
-        steps.extend(self.unfit.iter().copied().map(Step::Replace));
+        steps.extend(self.unfit.iter().copied().map(Step::ReplaceAndWait));
         steps
     }
 }
@@ -223,6 +223,8 @@ pub enum Step {
     AwaitGone(Vec<u32>),
     /// Give this seat a new PVC and a new member, if that is safe.
     Replace(u32),
+    /// The same, and wait until its new member serves.
+    ReplaceAndWait(u32),
     /// Replace all pods, one at a time.
     Restart,
     /// Set the EtcdCluster's size.
@@ -267,7 +269,7 @@ impl Cure {
             Self::PauseRollout { .. } => "if this change is the repair, give it to the failing pods first".into(),
             Self::ScaleLater(replicas) => {
                 let size = installer.choose("spec.size", "replicaCount", "replicas");
-                format!("if this change is the repair, make it with {size}={replicas}, and scale down afterwards")
+                format!("if this change is the repair, make it with {size}={replicas}, and change the size afterwards")
             }
             Self::ScaleFirst(replicas) => {
                 let size = installer.choose("spec.size", "replicaCount", "replicas");
@@ -396,6 +398,7 @@ impl Step {
                 ));
             }
             Self::Replace(seat) => format!("muster replace {name} {seat}"),
+            Self::ReplaceAndWait(seat) => format!("muster replace {name} {seat} --wait"),
             Self::Restart => format!("rollout restart statefulset {name}"),
             Self::Scale(size) => format!("scale etcdcluster.etcd.etcd.io {name} --replicas={size}"),
             Self::AwaitGone(seats) => format!("wait pod {} --for=delete --timeout=10m", list("", seats)),

@@ -83,7 +83,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
             .await
             .with_context(|| stopped(&left))?;
         left.retain(|other| *other != seat);
-        look = whole_again(kubernetes, name, check).await.with_context(|| {
+        look = look_until(kubernetes, name, RECOVERY, check).await.with_context(|| {
             if left.is_empty() {
                 format!("all members of {name} were defragmented, but the cluster did not become healthy again")
             } else {
@@ -166,10 +166,14 @@ pub(crate) fn successor(shown: &ClusterDetail) -> Option<String> {
     Some(seat.name.clone())
 }
 
-/// Polls until the cluster is healthy.
-async fn whole_again(
+/// Polls until the cluster passes a check.
+///
+/// # Errors
+/// The cluster cannot be read, or still fails the check after `timeout`.
+pub(super) async fn look_until(
     kubernetes: &ApiAccess,
     name: &str,
+    timeout: Duration,
     check: impl Fn(&ClusterDetail) -> Result<()>,
 ) -> Result<ClusterLook> {
     let start = Instant::now();
@@ -177,7 +181,7 @@ async fn whole_again(
         let look = look(kubernetes, name).await?;
         match check(&look.detail) {
             Ok(()) => return Ok(look),
-            Err(missing) if start.elapsed() >= RECOVERY => return Err(missing),
+            Err(missing) if start.elapsed() >= timeout => return Err(missing),
             Err(_) => tokio::time::sleep(PAUSE).await,
         }
     }

@@ -3,15 +3,18 @@
 mod claim_template;
 mod order;
 
-use anyhow::{Context as _, Result};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use muster_api::HexId;
 use muster_api::crd::status::Role;
 use muster_api::gate::{Act, Holders, Permits};
 
 use self::order::Way;
-use super::defrag::{ensure_spare, successor};
+use super::defrag::{ensure_spare, ensure_whole, look_until, successor};
 use super::promote_leader::{hand_on, leader};
 use super::why::seat_name;
 use crate::confirm::confirm;
@@ -20,7 +23,11 @@ use crate::kubectl::Kubectl;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look};
 use crate::output::{print, tell};
+use crate::view::detail::ClusterDetail;
 use crate::view::seat::SeatLine;
+
+/// The time for a new volume, and for copying a full-size database to it.
+const REJOIN_TIMEOUT: Duration = Duration::from_secs(1_800);
 
 /// Replace a seat's volume and member
 ///
@@ -34,7 +41,7 @@ use crate::view::seat::SeatLine;
 #[command(after_help = "\
 Examples:
   kubectl muster replace db 2
-  kubectl muster replace db 2 --yes && kubectl muster status db --watch")]
+  kubectl muster replace db 2 --yes --wait && kubectl muster replace db 1 --yes --wait")]
 pub(crate) struct ReplaceArguments {
     /// Name of the EtcdCluster
     name: String,
@@ -43,6 +50,9 @@ pub(crate) struct ReplaceArguments {
     /// Do not ask for confirmation. Required without a terminal
     #[arg(long)]
     yes: bool,
+    /// Wait until the new member serves, so that the next one can be replaced
+    #[arg(long)]
+    wait: bool,
 }
 
 /// A replacement that has passed the safety checks.
@@ -162,10 +172,33 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
     if outdated.is_some() {
         tell("The other seats keep their old volumes until you replace them, one at a time");
     }
+    if arguments.wait {
+        wait_for_successor(kubernetes, name, &seat, member_of(&look.detail, &seat)).await?;
+        return print(&format!("{seat} has rejoined as a new member with a new volume.\n"));
+    }
     print(&format!(
         "{seat} will rejoin as a new member with an empty volume.\nFollow the progress with {}.\n",
         kubernetes.kubectl.muster(&format!("status {name} --watch"))
     ))
+}
+
+fn member_of(shown: &ClusterDetail, seat: &str) -> Option<HexId> {
+    shown.seats.iter().find(|line| line.name == seat)?.member_id
+}
+
+/// Waits until the seat has another member than the `old` one, and all members serve.
+async fn wait_for_successor(kubernetes: &ApiAccess, name: &str, seat: &str, old: Option<HexId>) -> Result<()> {
+    let why = kubernetes.kubectl.muster(&format!("why {name}"));
+    tell(&format!("Waiting for {seat} to rejoin. {why} explains a delay"));
+    let has_rejoined = |shown: &ClusterDetail| {
+        ensure_whole(shown)?;
+        ensure!(member_of(shown, seat) != old, "it still has its old member");
+        Ok(())
+    };
+    let waited = look_until(kubernetes, name, REJOIN_TIMEOUT, has_rejoined).await;
+    waited
+        .map(drop)
+        .with_context(|| format!("{seat} has not rejoined yet, but its replacement continues"))
 }
 
 /// Transfers leadership away from the seat. The new member gets the leader's data, so a corrupt one must not lead either.

@@ -189,14 +189,13 @@ impl World {
                     self.pvcs.get_mut(seat).unwrap().gibibytes = size.trim_end_matches("Gi").parse().unwrap();
                 }
             }
-            Step::Replace(seat) => {
+            Step::ReplaceAndWait(seat) => {
                 self.delete(*seat);
                 self.pvcs.remove(seat);
                 if !self.has_quorum() {
                     self.harm.get_or_insert(format!("replacing seat {seat}"));
                 }
                 self.settle();
-                // The plugin waits for the new member.
                 return self.follow(&Step::AwaitReady(vec![*seat]), values);
             }
             Step::AwaitGone(seats) if !seats.iter().any(|seat| self.pods.contains_key(seat)) => {}
