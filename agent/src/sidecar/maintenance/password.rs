@@ -132,8 +132,10 @@ async fn run(
             failures = if result.is_ok() { 0 } else { failures + 1 };
             if result.is_ok() || failures > FAILURE_THRESHOLD {
                 (checked, checked_at) = (state, Instant::now());
-                // A learner refuses logins, and so does a member without a quorum.
-                problem.send_replace(result.unwrap_or_else(|error| local.leads.then_some(Problem::Failed(error))));
+                // A learner refuses logins, and so does a member without a quorum. A slow etcd has a reason of its own.
+                let is_about_password = ctx.etcd.session().is_some() && local.leads && local.responds;
+                problem
+                    .send_replace(result.unwrap_or_else(|error| is_about_password.then_some(Problem::Failed(error))));
             }
         }
         if let Ok(Err(_)) = timeout(POLL, input.changed()).await {

@@ -38,7 +38,8 @@ spec:
 {{- $url := printf "%s://%s:2379" (ternary "https" "http" $secure) $host }}
 {{- $password := include "muster-etcd.password" . | fromJson }}
 
-{{- $command := list "etcdctl" "endpoint" "health" "--cluster" (print "--endpoints=" $url) }}
+{{- /* etcdctl allows a login 2 s by default, which bcrypt exceeds in a member with little CPU. */}}
+{{- $command := list "etcdctl" "endpoint" "health" "--cluster" "--dial-timeout=10s" "--command-timeout=20s" (print "--endpoints=" $url) }}
 {{- if $secure }}{{ $command = concat $command (list "--cacert=/tls/agent/ca.crt" "--cert=/tls/agent/tls.crt" "--key=/tls/agent/tls.key") }}{{ end }}
 {{- $health := dict "name" "etcdctl" "image" (first $pod.containers).image "command" $command }}
 {{- with $password }}
