@@ -105,9 +105,13 @@ async fn after_restore(cx: &Ctx) -> Result<()> {
 /// Saves two snapshots of 1 MB, and shrinks their PVC to `size`. Returns a shell on that volume.
 async fn fill_small_store(demo: &Cluster<'_>, size: &str) -> Result<impl AsyncFn(&str) -> Result<()> + use<>> {
     let cx = demo.cx;
-    let mut value = vec![0; 1_000_000];
-    rand::fill(&mut value[..]);
-    demo.client().await?.put("large", value, None).await?;
+    // A page that etcd rewrites stays in the file, so one large value could count twice.
+    let mut client = demo.client().await?;
+    for number in 0..100 {
+        let mut value = vec![0; 10_000];
+        rand::fill(&mut value[..]);
+        client.put(format!("large/{number}"), value, None).await?;
+    }
     run_schedule(cx, CRON_JOB, "first").await?;
     run_schedule(cx, CRON_JOB, "second").await?;
     cx.step(format!("the PVC becomes a tmpfs of {size} with the same contents"));
