@@ -248,7 +248,7 @@ disasterRecovery:
   cronjob:
     # Schedule of the CronJob.
     schedule: "*/30 * * * *"
-    # Number of snapshots to keep. Those from before a restore, a recovery or a new start are never deleted.
+    # Number of snapshots to keep. Those from before a restore or a recovery count only once the store is full.
     snapshotHistoryLimit: 48
     # Number of successful Jobs to keep.
     historyLimit: 1
@@ -270,9 +270,9 @@ startFromSnapshot:
   enabled: false
   # A PVC with the snapshot. Empty means the store of disasterRecovery.
   existingClaim: ""
-  # A snapshot's key, or the path of a file from etcdctl or Bitnami's chart; remove it after the restore. Empty means the latest snapshot.
+  # A snapshot's key, or the path of a file from etcdctl or Bitnami's chart. Remove it after the restore, unless it ends in 'instead of any'. Empty means the latest snapshot.
   snapshotFilename: ""
-  # The cluster whose latest snapshot that is, as NAMESPACE/NAME. Empty means this one.
+  # The cluster whose latest snapshot that is, as NAMESPACE/NAME, optionally followed by 'instead of any'. Empty means this one.
   latestOf: ""
 
 networkPolicy:

@@ -124,6 +124,14 @@ impl World {
         })
     }
 
+    /// A new pod dials the others itself, and etcd then sends in both directions (`pick` in `rafthttp/peer.go`). So one such pod counts
+    /// during a removal. It does not count for a turn, because the next new pod might not reach it.
+    fn has_quorum(&self) -> bool {
+        let has = |state: Pod| self.pods.iter().any(|(pod, _)| *pod == state);
+        let dialing = usize::from(has(Pod::Leaves) && has(Pod::Unreached));
+        self.reached().count() + dialing >= quorum(self.pods.len())
+    }
+
     fn status(&self, seat: usize) -> Reading<EtcdStatus> {
         let status = EtcdStatus {
             identity: Identity {
@@ -323,9 +331,8 @@ impl SmallWorld for World {
                 ..self.clone()
             }));
         }
-        let has_quorum = |world: &Self| world.reached().count() >= quorum(world.pods.len());
         next.into_iter()
-            .map(|world| ensure(has_quorum(&world), "the quorum is lost").map(|()| world))
+            .map(|world| ensure(world.has_quorum(), "the quorum is lost").map(|()| world))
             .collect()
     }
 
