@@ -11,6 +11,7 @@ use super::early_compaction::{accepts_writes, create, fill_with_history};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{self, etcd_of, patch};
 use crate::wait::{holds, secs, until};
 
@@ -142,8 +143,11 @@ async fn fatal(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await?;
-    cx.note(demo.says("Degraded", "delete that pod to try again", secs(60)).await?);
-    cx.kubectl.run_line("delete pod demo-0").await?;
+    cx.note(
+        demo.says("Degraded", "try again with kubectl muster defrag", secs(60))
+            .await?,
+    );
+    Plugin::new(cx)?.tell("defrag demo").await?;
     accepts_writes(&demo, 1).await
 }
 

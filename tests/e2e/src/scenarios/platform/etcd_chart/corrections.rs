@@ -84,7 +84,8 @@ async fn starve_seat_0(release: &Release<'_>) -> Result<()> {
         .run_line("get statefulset shop-etcd -o jsonpath={.status.updateRevision}")
         .await?;
     strategy("RollingUpdate", json!({ "partition": 3 })).await?;
-    release.helm("upgrade", TOO_LITTLE, false).await?;
+    let staged = format!("{TOO_LITTLE},etcd.upgradeCheck.override=true");
+    release.helm("upgrade", &staged, false).await?;
     strategy("OnDelete", Value::Null).await?;
     kubectl.run_line("delete pod shop-etcd-0").await?;
     until("seat 0 to crash", secs(180), async || {

@@ -305,12 +305,12 @@ async fn adopts(cx: &Ctx) -> Result<()> {
     new_pvc_template(&mut release).await
 }
 
-/// The steps of "expand the PVCs" in the guide replace no pod.
+/// The steps of "Grow the volumes" in the guide replace no pod.
 async fn new_pvc_template(release: &mut Release<'_>) -> Result<()> {
     let (cluster, larger) = (release.cluster, "etcd.persistence.size=2Gi");
     let pods = cluster.uids().await?;
     let upgraded = release.helm("upgrade", larger, false).await;
-    release.was_refused(upgraded, "Grow the volumes").await?;
+    release.was_refused(upgraded, "Change the volumes").await?;
     let orphan = "delete statefulset shop-etcd --cascade=orphan";
     cluster.cx.kubectl.run_line(orphan).await?;
     release.upgrade(larger, 3).await?;
