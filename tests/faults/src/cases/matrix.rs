@@ -294,6 +294,6 @@ mod tests {
                 .iter()
                 .all(|fault| faults.contains(fault) || fault.is_steady_only())
         );
-        assert_eq!(stories.len(), 19);
+        assert_eq!(stories.len(), 20);
     }
 }
