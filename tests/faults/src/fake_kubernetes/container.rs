@@ -96,8 +96,6 @@ impl Container {
             .env_clear()
             .envs(image.environment.iter().cloned())
             .env("PATH", std::env::var_os("PATH").unwrap_or_default())
-            // `make coverage` sets this.
-            .envs(std::env::vars_os().filter(|(name, _)| name == "LLVM_PROFILE_FILE"))
             .env("POD_FOLDER", &image.folder)
             .env("POD_VOLUME", &image.volume)
             .stdin(Stdio::null())
