@@ -2,6 +2,7 @@
 //! timeouts.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use futures::future::join_all;
@@ -18,6 +19,9 @@ use crate::view::cluster::ClusterLine;
 use crate::view::detail::ClusterDetail;
 use crate::view::seat::{LiveReadings, seats};
 
+/// The pause between two polls.
+const PAUSE: Duration = Duration::from_secs(1);
+
 /// The current state of one cluster.
 pub(crate) struct ClusterLook {
     pub(crate) cluster: ClusterObject,
@@ -25,6 +29,27 @@ pub(crate) struct ClusterLook {
     pub(crate) pods: PodsBySeat,
     pub(crate) detail: ClusterDetail,
     pub(crate) kubectl: Kubectl,
+}
+
+/// Polls until the cluster passes a check.
+///
+/// # Errors
+/// The cluster cannot be read, or still fails the check after `timeout`.
+pub(crate) async fn look_until(
+    kubernetes: &ApiAccess,
+    name: &str,
+    timeout: Duration,
+    check: impl Fn(&ClusterDetail) -> Result<()>,
+) -> Result<ClusterLook> {
+    let start = Instant::now();
+    loop {
+        let look = look(kubernetes, name).await?;
+        match check(&look.detail) {
+            Ok(()) => return Ok(look),
+            Err(missing) if start.elapsed() >= timeout => return Err(missing),
+            Err(_) => tokio::time::sleep(PAUSE).await,
+        }
+    }
 }
 
 /// Reads the state of a cluster. A member that does not respond is marked, and is not an error.

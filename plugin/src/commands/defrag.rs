@@ -3,7 +3,7 @@
 //! A member serves no requests during its defragmentation. The cluster must therefore be healthy before each one, and
 //! the leader goes last, after a leadership transfer. A large database is left to its agent, which first lets the clients go.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
@@ -16,7 +16,7 @@ use muster_membership::transferee::{self, Transferee};
 use super::promote_leader::{hand_on, leader};
 use crate::alarm::{NOSPACE, raised};
 use crate::kubernetes::ApiAccess;
-use crate::look::{ClusterLook, look};
+use crate::look::{ClusterLook, look, look_until};
 use crate::output::tell;
 use crate::pod::{defragment_without_clients, etcdctl};
 use crate::text::{UNKNOWN, bytes};
@@ -28,7 +28,6 @@ const DEFRAGMENTATION: Duration = Duration::from_secs(1_810);
 const TIMEOUT: &str = "--command-timeout=30m";
 /// Timeout for the cluster to become healthy again after a defragmentation.
 const RECOVERY: Duration = Duration::from_secs(120);
-const PAUSE: Duration = Duration::from_secs(1);
 /// Maximum lag, in Raft entries, of a member that counts as caught up.
 const MOST_LAG: u64 = 1_000;
 
@@ -164,27 +163,6 @@ pub(crate) fn successor(shown: &ClusterDetail) -> Option<String> {
     let chosen = transferee::choose(&candidates.collect::<Vec<_>>())?;
     let (seat, _) = answers().find(|(_, figures)| figures.member_id.0 == chosen.0)?;
     Some(seat.name.clone())
-}
-
-/// Polls until the cluster passes a check.
-///
-/// # Errors
-/// The cluster cannot be read, or still fails the check after `timeout`.
-pub(super) async fn look_until(
-    kubernetes: &ApiAccess,
-    name: &str,
-    timeout: Duration,
-    check: impl Fn(&ClusterDetail) -> Result<()>,
-) -> Result<ClusterLook> {
-    let start = Instant::now();
-    loop {
-        let look = look(kubernetes, name).await?;
-        match check(&look.detail) {
-            Ok(()) => return Ok(look),
-            Err(missing) if start.elapsed() >= timeout => return Err(missing),
-            Err(_) => tokio::time::sleep(PAUSE).await,
-        }
-    }
 }
 
 /// Checks that every wanted seat has a ready voter that has caught up, and that there are no other seats.

@@ -14,14 +14,14 @@ use muster_api::crd::status::Role;
 use muster_api::gate::{Act, Holders, Permits};
 
 use self::order::Way;
-use super::defrag::{ensure_spare, ensure_whole, look_until, successor};
+use super::defrag::{ensure_spare, ensure_whole, successor};
 use super::promote_leader::{hand_on, leader};
 use super::why::seat_name;
 use crate::confirm::confirm;
 use crate::gate;
 use crate::kubectl::Kubectl;
 use crate::kubernetes::{ApiAccess, ask};
-use crate::look::{ClusterLook, look};
+use crate::look::{ClusterLook, look, look_until};
 use crate::output::{print, tell};
 use crate::view::detail::ClusterDetail;
 use crate::view::seat::SeatLine;

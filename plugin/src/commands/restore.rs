@@ -153,7 +153,8 @@ async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
                 seat.why
             );
         }
-        if !std::mem::replace(&mut reported, true) {
+        if !reported {
+            reported = true;
             tell(&format!(
                 "Waiting until {name}-0 is ready for the snapshot. If this takes long, run {}",
                 kubernetes.kubectl.muster(&format!("why {name}"))

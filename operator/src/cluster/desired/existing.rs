@@ -64,7 +64,7 @@ impl ExistingData {
             reached: MemberTransport::of(
                 set,
                 observed.revision.as_ref(),
-                record.filter(|_| formed),
+                if formed { record } else { None },
                 &published.members,
                 formed,
                 holds_data(observed, published, cluster),

@@ -67,7 +67,10 @@ pub(crate) fn of_conditions(cluster: &EtcdCluster, conditions: &[Condition]) -> 
     for condition in conditions.iter().filter(|condition| begun(condition)) {
         // Several conditions may become true for the same reason.
         let has_event = events.iter().any(|event| event.reason == condition.reason);
-        if let Some(type_) = noted(condition).filter(|_| !has_event) {
+        if has_event {
+            continue;
+        }
+        if let Some(type_) = noted(condition) {
             events.push(named_event(type_, &condition.reason, &condition.message));
         }
     }

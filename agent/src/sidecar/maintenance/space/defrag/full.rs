@@ -52,12 +52,12 @@ impl Attempts {
             return Err(waits(own, why));
         }
         let voters = quorum(facts.me, facts.members).ok_or_else(|| waits(own, &no_quorum(facts.members)))?;
+        if facts.activity.compacts {
+            return Err(DefragStep::Idle);
+        }
         let (roomy, mut due): (Vec<_>, Vec<_>) = voters.into_iter().partition(|it| it.usage().has_headroom());
         due.sort_by_key(|member| member.id == facts.me);
-        let first = *due
-            .first()
-            .filter(|_| !facts.activity.compacts)
-            .ok_or(DefragStep::Idle)?;
+        let first = *due.first().ok_or(DefragStep::Idle)?;
         let leader = details(own, first)?;
         self.ensure_counted(leader, first)?;
 

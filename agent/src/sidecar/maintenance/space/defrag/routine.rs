@@ -61,11 +61,13 @@ fn is_clearly_less(bytes: u64, other: u64) -> bool {
 
 /// The member that is due, or the step to take instead.
 pub(super) fn choose<'a>(facts: &DefragFacts<'a>, history: &History) -> Result<&'a Member, DefragStep> {
+    if facts.members.len() < FEWEST {
+        return Err(DefragStep::Idle);
+    }
     let rested = |member: &Member| history.turns.get(&member.id).map(|at| facts.now.since(*at));
     let is_worth_it = |member: &&Member| is_due(member.usage(), rested(member)) && history.is_promising(member.usage());
     let due = facts.members.iter().filter(is_worth_it);
-    let due = due.min_by_key(|member| member.id == facts.me);
-    let due = due.filter(|_| facts.members.len() >= FEWEST).ok_or(DefragStep::Idle)?;
+    let due = due.min_by_key(|member| member.id == facts.me).ok_or(DefragStep::Idle)?;
     let window = facts
         .closed_window
         .map(|it| format!("waiting for the maintenance window ({it})"));
