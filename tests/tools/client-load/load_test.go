@@ -69,6 +69,14 @@ func TestAWatchThatNeverResumesIsSilentUntilTheEnd(t *testing.T) {
 	equal(t, summarize("", watchers, at(0), at(10)).Silences, outages{[]float64{7, 9}, 1})
 }
 
+func TestTheLongestPauseIsOfWritesOrOfEvents(t *testing.T) {
+	writes := []*write{wrote(1, 2, nil), wrote(5, 6, nil)}
+	s := summarize("", []*record{{writes: writes, events: []time.Time{at(3), at(6)}}}, at(0), at(7))
+	equal(t, []any{s.Pause, s.PausedAt}, []any{4.0, "00:16:42.0"})
+	s = summarize("", []*record{{writes: writes, events: []time.Time{at(1), at(6)}}}, at(0), at(7))
+	equal(t, []any{s.Pause, s.PausedAt}, []any{5.0, "00:16:41.0"})
+}
+
 func TestTheAuditFindsLostWritesAndFailedOnesThatWereApplied(t *testing.T) {
 	reset := errors.New("read tcp 10.0.0.1:4711->[fd00::1]:2379: reset")
 	writes := []*write{{key: "kept"}, {key: "lost"}, {key: "applied", err: reset}, {key: "dropped", err: reset}}

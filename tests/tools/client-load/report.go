@@ -30,6 +30,8 @@ type summary struct {
 	Slowest float64 `json:"slowest"`
 	// Pause is the longest time in which one client had no write acknowledged, or its watch had no event.
 	Pause float64 `json:"pause"`
+	// PausedAt is the start of that pause as a time of day in UTC, by which its cause can be found in the logs.
+	PausedAt string `json:"pausedAt"`
 	// LostLeases counts the clients that lost a lease.
 	LostLeases int `json:"lostLeases"`
 	// Failed counts writes by error.
@@ -60,7 +62,9 @@ func summarize(name string, records []*record, start, end time.Time) summary {
 	s.Stalls.Seconds, s.Silences.Seconds = []float64{}, []float64{}
 	for _, record := range records {
 		s.Writes += len(record.writes)
-		s.Pause = max(s.Pause, record.pause(start, end).Seconds())
+		if pause := record.pause(start, end); pause.length.Seconds() > s.Pause {
+			s.Pause, s.PausedAt = pause.length.Seconds(), pause.start.UTC().Format("15:04:05.0")
+		}
 		s.LostLeases += min(record.lostLeases, 1)
 		for _, w := range record.writes {
 			if w.err != nil {
@@ -75,14 +79,14 @@ func summarize(name string, records []*record, start, end time.Time) summary {
 		if longest, last := stall(record.writes); !last.IsZero() {
 			s.Stalls.add(longest, end.Sub(last) < calm)
 		}
-		if longest, last := silence(record.events, start, end); longest >= calm {
-			s.Silences.add(longest, end.Sub(last) >= calm)
+		if longest, last := silence(record.events, start, end); longest.length >= calm {
+			s.Silences.add(longest.length, end.Sub(last) >= calm)
 		}
 	}
 	return s
 }
 
-func (r *record) pause(start, end time.Time) time.Duration {
+func (r *record) pause(start, end time.Time) gap {
 	var acknowledged []time.Time
 	for _, w := range r.writes {
 		if w.err == nil {
@@ -92,7 +96,7 @@ func (r *record) pause(start, end time.Time) time.Duration {
 	slices.SortFunc(acknowledged, time.Time.Compare)
 	ofWrites, _ := silence(acknowledged, start, end)
 	ofEvents, _ := silence(r.events, start, end)
-	return max(ofWrites, ofEvents)
+	return longer(ofWrites, ofEvents)
 }
 
 func (w *write) troubled() bool {
@@ -122,13 +126,26 @@ func stall(writes []*write) (longest time.Duration, last time.Time) {
 	return longest, last
 }
 
+// gap is a time in which nothing happened.
+type gap struct {
+	start  time.Time
+	length time.Duration
+}
+
+func longer(a, b gap) gap {
+	if b.length > a.length {
+		return b
+	}
+	return a
+}
+
 // silence finds the longest time without an event, and the last event.
-func silence(events []time.Time, start, end time.Time) (longest time.Duration, last time.Time) {
+func silence(events []time.Time, start, end time.Time) (longest gap, last time.Time) {
 	last = start
 	for _, event := range events {
-		longest, last = max(longest, event.Sub(last)), event
+		longest, last = longer(longest, gap{last, event.Sub(last)}), event
 	}
-	return max(longest, end.Sub(last)), last
+	return longer(longest, gap{last, end.Sub(last)}), last
 }
 
 var address = regexp.MustCompile(`(\d+(\.\d+){3}|\[[0-9a-f:]+\]):\d+`)

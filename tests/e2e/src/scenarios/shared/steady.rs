@@ -93,6 +93,7 @@ pub(crate) struct Summary {
     slow: u32,
     pub(crate) slowest: f64,
     pub(crate) pause: f64,
+    pub(crate) paused_at: String,
     pub(crate) lost_leases: u32,
     /// The number of failed writes, by error.
     pub(crate) failed: BTreeMap<String, u32>,

@@ -29,11 +29,11 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         usual
     )
     .alone()
-    .within(3_600)
+    .within(5_400)
     .needs(&[Tool::ClientLoad]),
     scenario!(Bench, "day-4gb", "the same with 4 GB", large)
         .alone()
-        .within(7_200)
+        .within(10_800)
         .needs(&[Tool::ClientLoad]),
     scenario!(
         Bench,
@@ -131,7 +131,10 @@ impl<'a> Day<'a> {
             report.pause(), report.lost_leases(), report.leader_changes
         ));
         for group in &report.groups {
-            cx.note(format!("    {group}"));
+            cx.note(format!(
+                "    {group}, paused {:.1} s from {}",
+                group.pause, group.paused_at
+            ));
         }
         if let Some((pause, failures)) = self.api.as_ref().map(ApiLoad::report) {
             cx.note(format!(

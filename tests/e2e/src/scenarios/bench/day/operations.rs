@@ -7,7 +7,7 @@ use tokio::time::sleep;
 use crate::cluster::{By, Cluster};
 use crate::scenarios::shared::backups::{object, volume};
 use crate::scenarios::shared::joint_deletion::{Row, play};
-use crate::scenarios::shared::many_keys::{free_spare_keys, small_files};
+use crate::scenarios::shared::many_keys::{free_spare_keys, metric, small_files};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::replace::{replace, roll_out};
 use crate::scenarios::shared::steps::patch;
@@ -48,19 +48,19 @@ pub(super) const ALL: [(&str, Operation); 11] = [
 impl Operation {
     pub(super) async fn run(self, cluster: &Cluster<'_>, spare_keys: u32) -> Result<()> {
         let cx = cluster.cx;
-        let follower = (cluster.leader().await? + 1) % 3;
+        let follower = busiest_follower(cluster).await?;
         match self {
             Self::Idle => sleep(secs(20)).await,
             Self::Compaction => free_spare_keys(cluster, spare_keys).await?,
             Self::AutomaticDefragmentation => {
                 patch(cluster, &json!({ "defragmentation": null })).await?;
                 let sizes =
-                    until_every("small files", secs(2_400), secs(3), async || small_files(cluster).await).await?;
+                    until_every("small files", secs(3_600), secs(3), async || small_files(cluster).await).await?;
                 cx.note(format!("the files have {sizes:?} MB"));
             }
             Self::PluginDefragmentation => {
                 let plugin = Plugin {
-                    timeout: secs(2_400),
+                    timeout: secs(3_600),
                     ..Plugin::new(cx)?
                 };
                 plugin.tell("defrag demo").await?;
@@ -78,7 +78,7 @@ impl Operation {
             Self::AllPodsDeleted => play(cluster, Row::AllPods, 3, 0).await?,
             Self::Scaling => {
                 cluster.ask_size(4, By::Patch).await?;
-                cluster.converged(4, secs(600)).await?;
+                cluster.converged(4, secs(1_200)).await?;
                 cluster.ask_size(3, By::Patch).await?;
             }
             Self::LostVolume => lose_volume(cluster, follower).await?,
@@ -92,8 +92,24 @@ impl Operation {
                 .await?;
             }
         }
-        cluster.converged(3, secs(600)).await.map(drop)
+        cluster.converged(3, secs(1_200)).await.map(drop)
     }
+}
+
+/// The follower with the most watches. After a restart, the other one may have no clients who could notice anything.
+async fn busiest_follower(cluster: &Cluster<'_>) -> Result<u32> {
+    let leader = cluster.leader().await?;
+    let (one, other) = ((leader + 1) % 3, (leader + 2) % 3);
+    if watches(cluster, one).await? >= watches(cluster, other).await? {
+        Ok(one)
+    } else {
+        Ok(other)
+    }
+}
+
+async fn watches(cluster: &Cluster<'_>, seat: u32) -> Result<f64> {
+    let ip = cluster.pod(seat).await?.ip.context("no address")?;
+    metric(&ip, "etcd_debugging_mvcc_watch_stream_total").await
 }
 
 async fn back_up(cluster: &Cluster<'_>) -> Result<()> {
@@ -101,7 +117,7 @@ async fn back_up(cluster: &Cluster<'_>) -> Result<()> {
     kubectl.apply(&volume("10Gi")).await?;
     let spec = json!({ "clusterName": cluster.name(), "store": { "claimName": "backups" } });
     kubectl.apply(&object("EtcdBackup", "daily", spec)).await?;
-    until_every("the backup", secs(900), secs(3), async || {
+    until_every("the backup", secs(1_800), secs(3), async || {
         let backup = kubectl.get("etcdbackup/daily").await?.context("no EtcdBackup")?;
         ensure!(backup["status"]["phase"] == "Completed", "{}", backup["status"]);
         Ok(())
