@@ -14,8 +14,9 @@ import (
 
 const (
 	fillCallers = 8
-	// fillBatch is the number of keys in one transaction.
-	fillBatch = 100
+	// The limits of one transaction. etcd keeps up to 15,000 of them in memory.
+	fillBatchKeys  = 100
+	fillBatchBytes = 100_000
 )
 
 type fillPlan struct {
@@ -35,7 +36,7 @@ func (plan fillPlan) run() error {
 	failures := make([]error, fillCallers)
 	for caller := range fillCallers {
 		callers.Go(func() {
-			for first := caller * fillBatch; first < plan.Keys && failures[caller] == nil; first += fillCallers * fillBatch {
+			for first := caller * plan.batch(); first < plan.Keys && failures[caller] == nil; first += fillCallers * plan.batch() {
 				failures[caller] = plan.writeBatch(client, first)
 			}
 		})
@@ -44,10 +45,16 @@ func (plan fillPlan) run() error {
 	return errors.Join(failures...)
 }
 
+// batch is the number of keys in one transaction.
+func (plan fillPlan) batch() int {
+	fitting := fillBatchBytes / max(plan.ValueBytes, 1)
+	return min(max(fitting, 1), fillBatchKeys)
+}
+
 func (plan fillPlan) writeBatch(client *clientv3.Client, first int) error {
 	var puts []clientv3.Op
 	value := make([]byte, plan.ValueBytes)
-	for n := first; n < min(first+fillBatch, plan.Keys); n++ {
+	for n := first; n < min(first+plan.batch(), plan.Keys); n++ {
 		rand.Read(value)
 		puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%08d", plan.Prefix, n), string(value)))
 	}

@@ -29,10 +29,10 @@ pub(crate) async fn fill(cluster: &Cluster<'_>, prefix: &str, keys: u32, value_b
         .map(drop)
 }
 
-/// Writes keys of 1 kB: `live` that stay, and `spare` for [`free_spare_keys`].
-pub(crate) async fn fill_with_spare(cluster: &Cluster<'_>, live: u32, spare: u32) -> Result<()> {
-    fill(cluster, SPARE, spare, 1_000).await?;
-    fill(cluster, "/live/", live, 1_000).await
+/// Writes `live` keys that stay, and `spare` for [`free_spare_keys`].
+pub(crate) async fn fill_with_spare(cluster: &Cluster<'_>, live: u32, spare: u32, value_bytes: u32) -> Result<()> {
+    fill(cluster, SPARE, spare, value_bytes).await?;
+    fill(cluster, "/live/", live, value_bytes).await
 }
 
 /// Deletes the spare keys, compacts, and waits until a fifth of each of the three files is free. Clients must be writing, because etcd

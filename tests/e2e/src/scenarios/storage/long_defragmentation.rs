@@ -83,7 +83,7 @@ async fn automatic(cx: &Ctx) -> Result<()> {
     helm.apply("install", &["--set", &values, "--set-string", quota])
         .await?;
     let before = cluster.converged(3, secs(180)).await?;
-    fill_with_spare(&cluster, LIVE, SPARE).await?;
+    fill_with_spare(&cluster, LIVE, SPARE, 1_000).await?;
     let mut load = Load::with_leases(&cluster, 100).await?;
     free_spare_keys(&cluster, SPARE).await?;
     try_join_all((0..3).map(|seat| copies_without_clients(&cluster, seat))).await?;
@@ -111,7 +111,7 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
     manifest["spec"]["defragmentation"] = json!({ "mode": "Manual" });
     cx.kubectl.apply(&manifest).await?;
     let before = cluster.converged(3, secs(180)).await?;
-    fill_with_spare(&cluster, LIVE, 0).await?;
+    fill_with_spare(&cluster, LIVE, 0, 1_000).await?;
     cluster.lead_from(2).await?;
     let load = Load::with_leases(&cluster, 100).await?;
     let plugin = Plugin::new(cx)?;
@@ -171,7 +171,7 @@ async fn power_loss(cx: &Ctx) -> Result<()> {
     manifest["spec"]["storage"] = json!({ "size": "2Gi", "quota": "512Mi", "storageClassName": "sized" });
     cx.kubectl.apply(&manifest).await?;
     let before = cluster.converged(3, secs(180)).await?;
-    fill_with_spare(&cluster, LIVE, 0).await?;
+    fill_with_spare(&cluster, LIVE, 0, 1_000).await?;
     cluster.lead_from(2).await?;
     let load = Load::with_leases(&cluster, 100).await?;
 

@@ -46,48 +46,71 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .needs(&[Tool::ClientLoad]),
 ];
 
+const LIVE_KEYS: u32 = 1_000_000;
+/// The keys that the compaction frees.
+const SPARE_KEYS: u32 = 320_000;
+
+/// A database whose file, with the spare keys, is close enough to its quota for an automatic defragmentation.
+#[derive(Debug, Clone, Copy)]
+struct Database {
+    value_bytes: u32,
+    quota: &'static str,
+    /// The time that a pod needs to return on two cores.
+    return_seconds: u32,
+}
+
+const USUAL: Database = Database {
+    value_bytes: 1_000,
+    quota: "2Gi",
+    return_seconds: 120,
+};
+
+/// With three times the keys instead, three files and their indexes would not fit into 24 GiB of memory.
+const LARGE: Database = Database {
+    value_bytes: 3_900,
+    quota: "5900Mi",
+    return_seconds: 300,
+};
+
 struct Day<'a> {
     cluster: Cluster<'a>,
-    spare_keys: u32,
     load: Load,
     api: Option<ApiLoad>,
     pods: PodWatch,
 }
 
 async fn usual(cx: &Ctx) -> Result<()> {
-    Day::begin(cx, 1_000_000, "2Gi", 500).await?.run().await
+    Day::begin(cx, USUAL, 500).await?.run().await
 }
 
 async fn large(cx: &Ctx) -> Result<()> {
-    Day::begin(cx, 2_900_000, "5900Mi", 500).await?.run().await
+    Day::begin(cx, LARGE, 500).await?.run().await
 }
 
 async fn under_api_server(cx: &Ctx) -> Result<()> {
-    let mut day = Day::begin(cx, 1_000_000, "2Gi", 100).await?;
+    let mut day = Day::begin(cx, USUAL, 100).await?;
     day.api = Some(ApiLoad::start(&day.cluster).await?);
     day.run().await
 }
 
 impl<'a> Day<'a> {
-    /// Fills a cluster until its file is close enough to the quota for an automatic defragmentation, and starts the load.
-    async fn begin(cx: &'a Ctx, live_keys: u32, quota: &str, rate: u32) -> Result<Self> {
+    /// Fills a cluster, and starts the load.
+    async fn begin(cx: &'a Ctx, database: Database, rate: u32) -> Result<Self> {
         let cluster = cx.cluster("demo").with_tls().with_large_database();
         let mut manifest = manifest(&cluster, 3);
-        manifest["spec"]["storage"] = json!({ "size": "20Gi", "quota": quota });
-        // The restarts guide asks for twice a pod's time to return, plus 30 s. On two cores, that is 120 s for each million keys.
-        let grace = 2 * (120 * live_keys / 1_000_000) + 30;
+        manifest["spec"]["storage"] = json!({ "size": "20Gi", "quota": database.quota });
+        // The restarts guide asks for twice a pod's time to return, plus 30 s.
+        let grace = 2 * database.return_seconds + 30;
         manifest["spec"]["podTemplate"]["spec"]["terminationGracePeriodSeconds"] = json!(grace);
         // It is turned on for its own row.
         manifest["spec"]["defragmentation"] = json!({ "mode": "Manual" });
         cx.kubectl.apply(&manifest).await?;
         cluster.converged(3, secs(180)).await?;
         cx.watch.pause(true);
-        let spare_keys = live_keys / 100 * 32;
-        fill_with_spare(&cluster, live_keys, spare_keys).await?;
+        fill_with_spare(&cluster, LIVE_KEYS, SPARE_KEYS, database.value_bytes).await?;
         Ok(Self {
             load: Load::with_leases(&cluster, rate).await?,
             cluster,
-            spare_keys,
             api: None,
             pods: PodWatch::default(),
         })
@@ -118,7 +141,7 @@ impl<'a> Day<'a> {
     async fn measure(&mut self, operation: Operation) -> Result<bool> {
         let cx = self.cluster.cx;
         let start = Instant::now();
-        let mut work = std::pin::pin!(operation.run(&self.cluster, self.spare_keys));
+        let mut work = std::pin::pin!(operation.run(&self.cluster, SPARE_KEYS));
         while timeout(secs(2), &mut work).await.ok().transpose()?.is_none() {
             self.pods.sample(&self.cluster).await?;
         }
