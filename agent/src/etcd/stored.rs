@@ -14,6 +14,7 @@ use serde::Deserialize;
 
 use super::member;
 use crate::net::http_get::http_get;
+use crate::net::pod_metrics::MetricsPage;
 use crate::net::secure_get::secure_get;
 use crate::pod::certificates::Certificates;
 
@@ -60,9 +61,16 @@ pub(crate) async fn stored_list(
 /// Whether the etcd at this metrics address (with port) is running and has no leader. etcd reports this before it
 /// serves clients (etcd `etcdhttp/health.go`), but not while it replays its WAL.
 ///
+/// With a leader, `/health` also waits for a read, so it cannot tell that a busy etcd has one again. If etcd `had_none`, the longer
+/// page of metrics is read instead.
+///
 /// # Errors
 /// etcd does not respond.
-pub(crate) async fn has_no_leader(host: &str, within: Duration) -> anyhow::Result<bool> {
+pub(crate) async fn has_no_leader(host: &str, had_none: bool, within: Duration) -> anyhow::Result<bool> {
+    if had_none {
+        let metrics = MetricsPage::at(host, within).await?;
+        return Ok(!metrics.progress().has_leader);
+    }
     let answer = http_get(host, "/health", within).await?;
     Ok(String::from_utf8_lossy(answer.body()).contains("RAFT NO LEADER"))
 }
@@ -89,6 +97,26 @@ mod tests {
         {"id":7254306912345678901,"peerURLs":["http://c-0.c-peer.n.svc.cluster.local:2380"],"name":"c-0",
          "clientURLs":["http://c-0.c-peer.n.svc.cluster.local:2379"]},
         {"id":13528462389012345678,"peerURLs":["http://c-1.c-peer.n.svc.cluster.local:2380"],"isLearner":true}]"#;
+
+    #[tokio::test]
+    async fn a_busy_etcd_that_has_a_leader_again_is_not_taken_for_leaderless() {
+        for (gauge, expected) in [(0, true), (1, false)] {
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let host = listener.local_addr().unwrap().to_string();
+            let etcd = tokio::spawn(muster_http::serve_in_time(listener, move |path| {
+                let needs_read = path == "/health" && gauge == 1;
+                async move {
+                    if needs_read {
+                        std::future::pending::<()>().await;
+                    }
+                    muster_http::Answer::text(muster_http::StatusCode::OK, format!("etcd_server_has_leader {gauge}\n"))
+                }
+            }));
+            let no_leader = has_no_leader(&host, true, Duration::from_secs(5)).await;
+            assert_eq!(no_leader.unwrap(), expected);
+            etcd.abort();
+        }
+    }
 
     #[test]
     fn members_and_learners_are_read_with_ids_beyond_53_bits() {

@@ -136,11 +136,12 @@ impl Observer {
 
     async fn poll_stored(&self, member: &LocalMember) -> Stored {
         let (metrics, peer) = (self.ctx.local_host(METRICS_PORT), self.ctx.local_host(PEER_PORT));
-        let no_leader = has_no_leader(&metrics, STORED_TIMEOUT).await;
+        let had_none = member.observed.leaderless_since.is_some();
+        let no_leader = has_no_leader(&metrics, had_none, STORED_TIMEOUT).await;
         let no_leader = no_leader
             .inspect_err(|error| tracing::trace!(%error, "cannot check whether etcd has a leader"))
             .ok();
-        if !no_leader.unwrap_or(member.observed.leaderless_since.is_some()) {
+        if !no_leader.unwrap_or(had_none) {
             return Stored { no_leader, list: None };
         }
         let list = stored_list(&self.ctx.config.certificates, &peer, &self.ctx.names, STORED_TIMEOUT).await;
@@ -176,7 +177,7 @@ impl Observer {
         Some(first_list(sent, expected).await)
     }
 
-    /// Records the local etcd's responses. If Status failed, returns whether its health endpoint reports no leader.
+    /// Records the local etcd's responses. If Status failed, returns whether its metrics port reports no leader.
     fn note_local(&self, member: &mut LocalMember, at: Time, local: LocalEtcd) -> Option<bool> {
         match local.status {
             Some(Ok(seen)) => {
