@@ -138,7 +138,7 @@ impl ApiLoad {
         complete?;
         let failures = notes.failures.take();
         cluster.cx.note(format!(
-            "{} requests to an API server on this cluster, {} failed; {} objects watched over {} watches",
+            "{} requests to an API server on this cluster, {} failed since the last report; {} objects watched over {} watches",
             notes.requests.get(),
             failures.len(),
             notes.made.borrow().len(),
