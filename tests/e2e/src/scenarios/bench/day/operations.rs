@@ -48,7 +48,6 @@ pub(super) const ALL: [(&str, Operation); 11] = [
 impl Operation {
     pub(super) async fn run(self, cluster: &Cluster<'_>, spare_keys: u32) -> Result<()> {
         let cx = cluster.cx;
-        let follower = busiest_follower(cluster).await?;
         match self {
             Self::Idle => sleep(secs(20)).await,
             Self::Compaction => free_spare_keys(cluster, spare_keys).await?,
@@ -67,6 +66,7 @@ impl Operation {
                 small_files(cluster).await?;
             }
             Self::PlainDefragmentation => {
+                let follower = busiest_follower(cluster).await?;
                 cx.kubectl
                     .run_line(&format!(
                         "exec demo-{follower} -c etcd -- etcdctl defrag --command-timeout=10m"
@@ -81,7 +81,7 @@ impl Operation {
                 cluster.converged(4, secs(1_200)).await?;
                 cluster.ask_size(3, By::Patch).await?;
             }
-            Self::LostVolume => lose_volume(cluster, follower).await?,
+            Self::LostVolume => lose_volume(cluster, busiest_follower(cluster).await?).await?,
             Self::Upgrade => {
                 let spec = json!({ "spec": { "version": cx.world.versions.number("newest-3.7")? } });
                 replace(
