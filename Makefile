@@ -280,6 +280,10 @@ faults-quick: ## run a sample of the fault cases
 	@$(call program,muster-agent muster-launcher muster-faults)
 	@target/debug/muster-faults run --jobs $(FAULT_JOBS) --quick $(if $(ETCD),--etcd $(ETCD))
 
+.PHONY: coverage
+coverage: ## report the lines of the core and the agent that neither their own tests nor the fault tests reach (CASE= JOBS=; Linux, root)
+	@hack/coverage.sh --jobs $(FAULT_JOBS) $(or $(subst $(comma), ,$(CASE)),--quick)
+
 .PHONY: e2e
 e2e: ## run scenarios on the test cluster (SCENARIO= AREA= SUITE= ETCD= TLS= JOBS=; Linux, root), or the portable ones in CONTEXT=
 ifneq ($(guest),)

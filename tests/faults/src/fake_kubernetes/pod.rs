@@ -207,7 +207,11 @@ impl Pod {
 /// The variables of every container, and some more.
 fn environment(more: &[(&str, &str)]) -> impl Iterator<Item = (String, String)> {
     let all = [("MUSTER_CLUSTER", CLUSTER)].into_iter().chain(more.iter().copied());
+    // `make coverage` builds agents that write their counters to this file.
+    let name = "LLVM_PROFILE_FILE";
+    let coverage = std::env::var(name).ok().map(|file| (name.to_owned(), file));
     all.map(|(name, value)| (name.to_owned(), value.to_owned()))
+        .chain(coverage)
 }
 
 /// Writes what every container of a pod needs to find others by their names.
