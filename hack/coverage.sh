@@ -46,6 +46,8 @@ stage "the tests of the core and the agent"
 objects=("--object=$OUT/target/debug/muster-agent" "--object=$OUT/target/debug/muster-launcher")
 while IFS=$'\t' read -r folder program; do
 	(cd "$folder" && CARGO_MANIFEST_DIR=$folder "$program" --quiet </dev/null)
+	# A program that a test starts with an empty environment writes its counters into the working directory.
+	find "$folder" -maxdepth 1 -name '*.profraw' -exec mv --target-directory "$OUT/profiles" {} +
 	objects+=("--object=$program")
 done <"$OUT/tests.tsv"
 
