@@ -5,7 +5,7 @@ use muster_reasons::Reason;
 use super::*;
 use crate::busy::{Counters, Process, Vitals, Work};
 use crate::leader_change::RaftStatus;
-use crate::types::{ClusterId, EtcdStatus, Identity, Me, Member, MemberList, Observed, Reading, Seat};
+use crate::types::{ClusterId, Defragmentation, EtcdStatus, Identity, Me, Member, MemberList, Observed, Reading, Seat};
 
 const START: u64 = 100_000;
 const KILL: Step = Step::Restart { disk_hangs: false };
@@ -351,6 +351,29 @@ fn a_hung_disk_is_reported_even_if_etcd_has_not_noticed() {
     assert_eq!(idle, [(10_000, Reason::DiskStalled)]);
     let (_, why) = Finding::DiskStalled.replacing(None, &me()).unwrap();
     assert!(why.ends_with("kubectl muster replace c 1 --namespace shop"), "{why}");
+}
+
+#[test]
+fn a_failing_disk_is_reported_unless_the_launcher_has_named_the_cause() {
+    let fails = |signs: &mut Signs, millis| {
+        signs.unserved_since = None;
+        signs.disk.failure = (millis >= 1_000).then(|| "input/output error".into());
+    };
+    assert_eq!(reports(Reason::Serving, fails), [(1_000, Reason::VolumeUnreadable)]);
+    assert_eq!(reports(Reason::VolumeLockFailed, fails), []);
+}
+
+#[test]
+fn a_member_whose_clients_have_left_for_a_defragmentation_is_not_restarted() {
+    use Defragmentation::{Finished, Requested, Restarting, Running};
+    let may_restart = |stage| {
+        let (mut signs, mut observed) = (Signs::default(), Observed::nothing_yet(me(), "t".into()));
+        observed.defragmentation = Some(stage);
+        signs.note(&observed, true, at(0));
+        signs.may_restart
+    };
+    let stages = [Requested, Restarting, Running, Finished];
+    assert_eq!(stages.map(may_restart), [true, false, false, true]);
 }
 
 #[test]
