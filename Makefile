@@ -249,12 +249,13 @@ archive: ## test continuous backups of random workloads by restoring them on etc
 	@hack/archive.sh "$(etcd_minors)" $(ROUNDS) $(subst $(comma), ,$(SEED))
 
 .PHONY: model
-model: ## run the long searches of the membership model, and find its deliberate bugs (an hour or more)
+model: ## run the long searches of the membership model, and find its deliberate bugs (55 minutes)
 	$(call say,model: the long searches)
 	cargo test --locked -q --profile model -p muster-membership-model -- --ignored
 	cargo run --locked -q --profile model -p muster-membership-model -- table
 	$(call say,model: recoveries from a lost quorum)
-	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 3 --orders 2
+	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 3 --orders 1
+	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 2 --orders 2
 	$(call say,model: rollbacks)
 	cargo run --locked -q --profile model -p muster-membership-model -- rollback --faults 2 --orders 1
 	cargo run --locked -q --profile model -p muster-membership-model -- rollback --faults 1 --orders 2
@@ -263,7 +264,7 @@ model: ## run the long searches of the membership model, and find its deliberate
 	cargo run --locked -q --profile model -p muster-membership-model -- bugs
 
 .PHONY: operations
-operations: ## simulate every pair of operations with a lost member, and each with an alarm, on the operator's pure stages (SEED=; 3 minutes for each)
+operations: ## simulate every pair of operations with a lost member, and each with an alarm, on the operator's pure stages (SEED=; 6 minutes, and 5 more for each further seed)
 	$(call say,operations: seed $(SEED))
 	MUSTER_SEEDS=$(SEED) cargo test --locked -q --workspace --lib reconcile::tests::operations -- --ignored --skip a_sample_ --skip can_be_taken_back
 

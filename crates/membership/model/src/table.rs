@@ -1,5 +1,8 @@
 //! The long searches of `make model`, each printed as one row of a table.
 
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::thread;
 use std::time::Instant;
 
 use muster_membership_model::etcd::HealthRule;
@@ -9,6 +12,9 @@ use muster_membership_model::moves::Settings;
 use muster_membership_model::search::{Bounds, search};
 use muster_membership_model::state::{Places, State};
 use muster_membership_model::{From, explain, starts, walk};
+
+/// How many searches run at a time. The largest need several GB each.
+const THREADS: usize = 2;
 
 const PLAIN: Settings = Settings {
     seats: 2,
@@ -147,26 +153,25 @@ fn lines() -> Vec<Line> {
         etcd_defects: true,
         ..settings
     };
+    // The longest come first, so that both threads finish at about the same time. With three seats, the old health rule
+    // permits the same changes as the new one, so only a walk with five has it.
     let mut lines = vec![
-        Line::exhaustive(seats(1), From::All, 4, 3, 1),
-        Line::exhaustive(seats(2), From::All, 2, 1, 10),
-        Line::exhaustive(alone(seats(2)), From::All, 2, 1, 10),
-        Line::exhaustive(stale(seats(2)), From::All, 1, 1, 1),
+        Line::exhaustive(several(seats(3)), From::Rest, 1, 1, 10),
         Line::exhaustive(stale(seats(2)), From::All, 2, 1, 100),
-        Line::exhaustive(seats(3), From::All, 0, 1, 10),
+        Line::exhaustive(seats(3), From::Rest, 1, 1, 10),
+        Line::exhaustive(mixed(seats(3)), From::Rest, 1, 1, 10),
         Line::exhaustive(seats(3), From::All, 1, 0, 10),
-        Line::exhaustive(old(seats(3)), From::All, 1, 0, 10),
         Line::exhaustive(alone(seats(3)), From::All, 1, 0, 10),
         Line::exhaustive(seats(3), From::Rest, 2, 0, 10),
         Line::exhaustive(alone(seats(3)), From::Rest, 2, 0, 10),
-        Line::exhaustive(old(alone(seats(3))), From::Rest, 2, 0, 32),
-        Line::exhaustive(seats(3), From::Rest, 1, 1, 10),
-        Line::exhaustive(old(seats(3)), From::Rest, 1, 1, 10),
         Line::exhaustive(several(seats(3)), From::All, 0, 1, 10),
-        Line::exhaustive(several(seats(3)), From::Rest, 1, 1, 10),
+        Line::exhaustive(seats(3), From::All, 0, 1, 10),
         Line::exhaustive(mixed(seats(3)), From::All, 0, 1, 10),
-        Line::exhaustive(mixed(seats(3)), From::Rest, 1, 1, 10),
+        Line::exhaustive(seats(2), From::All, 2, 1, 10),
+        Line::exhaustive(alone(seats(2)), From::All, 2, 1, 10),
+        Line::exhaustive(stale(seats(2)), From::All, 1, 1, 1),
         Line::exhaustive(defects(seats(2)), From::All, 1, 1, 1),
+        Line::exhaustive(seats(1), From::All, 4, 3, 1),
     ];
     for seed in 1..=3 {
         lines.push(Line::walk(stale(seats(5)), 2_000_000, seed));
@@ -203,12 +208,20 @@ pub(crate) fn print(only_orders: bool) -> bool {
     println!("| what is searched | states | moves | fair runs | of these excused | time | result |");
     println!("|---|--:|--:|--:|--:|--:|---|");
     let began = Instant::now();
-    let mut wrong = false;
-    for line in lines {
-        wrong |= search_line(&line);
-    }
+    let next = AtomicUsize::new(0);
+    let wrong = AtomicBool::new(false);
+    let work = || {
+        while let Some(line) = lines.get(next.fetch_add(1, Relaxed)) {
+            wrong.fetch_or(search_line(line), Relaxed);
+        }
+    };
+    thread::scope(|scope| {
+        for _ in 0..THREADS {
+            scope.spawn(work);
+        }
+    });
     println!("\n{:.0} s in all", began.elapsed().as_secs_f64());
-    wrong
+    wrong.into_inner()
 }
 
 fn search_line(line: &Line) -> bool {
