@@ -12,16 +12,14 @@ NOT_MEASURED='/(tests|simulation)(/|\.rs)|mock_|/\.cargo/|/rustc/'
 
 # Prints the folder with llvm-cov and llvm-profdata, which must match the compiler's LLVM.
 llvm_tools() {
-	local folder major
-	folder=$(rustc --print target-libdir)/../bin
-	if [[ ! -x $folder/llvm-cov ]]; then
+	local program major
+	program=$(rustc --print target-libdir)/../bin/llvm-cov
+	if [[ ! -x $program ]]; then
 		major=$(rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
-		folder=$CACHE/bin/llvm-tools-$major/bin
-		[[ -x $folder/llvm-cov ]] ||
-			micromamba create --quiet --yes --prefix "${folder%/bin}" --override-channels --channel conda-forge "llvm-tools=$major" >&2 ||
+		program=$(conda_program llvm-cov llvm-tools "$major") ||
 			die "llvm-cov is missing: run 'rustup component add llvm-tools', or install micromamba"
 	fi
-	echo "$folder"
+	dirname "$program"
 }
 
 # Compiles the programs and the tests, and prints a line for each test program of the core and the agent: its package's folder and its file.

@@ -52,9 +52,8 @@ go_program() {
 	echo "$cached/$name"
 }
 
-# packaged_program NAME CONDA_PACKAGE VERSION GO_PACKAGE: prints the path of conda-forge's build of a program. Without micromamba,
-# Go builds it, which takes minutes.
-packaged_program() {
+# conda_program NAME CONDA_PACKAGE VERSION: prints the path of conda-forge's build of a program, or fails if it cannot be installed.
+conda_program() {
 	local prefix=$CACHE/bin/$2-$3
 	if [[ ! -f $prefix/installed ]] && command -v micromamba >/dev/null; then
 		mkdir -p "$CACHE/locks"
@@ -67,8 +66,11 @@ packaged_program() {
 				touch "$prefix/installed"
 		) 8>"$CACHE/locks/$2-$3" || say "micromamba could not install $1"
 	fi
-	if [[ -f $prefix/installed ]]; then echo "$prefix/bin/$1"; else go_program "$1" "v$3" "$4"; fi
+	[[ -f $prefix/installed ]] && echo "$prefix/bin/$1"
 }
+
+# packaged_program NAME CONDA_PACKAGE VERSION GO_PACKAGE: the same, but without micromamba Go builds the program, which takes minutes.
+packaged_program() { conda_program "$1" "$2" "$3" || go_program "$1" "v$3" "$4"; }
 
 # at_least WANTED HAVE
 at_least() { [[ $(printf '%s\n' "$1" "$2" | sort -V | head -n 1) == "$1" ]]; }
