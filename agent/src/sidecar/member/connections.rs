@@ -11,7 +11,8 @@ use crate::wording::one_line::one_line;
 const REPORT_AFTER: Duration = Duration::from_secs(10);
 /// How long a failure counts without another attempt.
 const KEPT: Duration = Duration::from_secs(15);
-/// The shortest time between two changes of an error, each of which is written to the status.
+/// How long an error is reported after it last occurred. One fault can cause several errors in turn, and each change of the
+/// message makes the operator reconcile.
 const STEADY: Duration = Duration::from_secs(60);
 /// The most connections that one message names.
 const MOST_NAMED: usize = 4;
@@ -19,7 +20,27 @@ const MOST_NAMED: usize = 4;
 #[derive(Debug, Clone)]
 struct Failing {
     since: Time,
-    error: (Time, String),
+    error: String,
+    /// When an attempt last failed with that error.
+    error_at: Time,
+}
+
+impl Failing {
+    fn new(at: Time, error: String) -> Self {
+        Self {
+            since: at,
+            error,
+            error_at: at,
+        }
+    }
+
+    /// The state after another failed attempt.
+    fn again(mut self, at: Time, error: String) -> Self {
+        if error == self.error || at.since(self.error_at) >= STEADY {
+            (self.error, self.error_at) = (error, at);
+        }
+        self
+    }
 }
 
 /// The failures of the last attempt, by pod, host and port.
@@ -34,11 +55,9 @@ impl FailedConnections {
     pub(crate) fn record<'a>(&mut self, at: Time, failures: impl IntoIterator<Item = &'a (String, String)>) {
         let continues = self.is_recent(at);
         let next = |(address, error): &(String, String)| {
-            let known = self.failing.get(address).filter(|_| continues);
-            let kept = known.filter(|known| at.since(known.error.0) < STEADY);
-            let failing = Failing {
-                since: known.map_or(at, |known| known.since),
-                error: kept.map_or_else(|| (at, one_line(error)), |known| known.error.clone()),
+            let failing = match self.failing.get(address) {
+                Some(known) if continues => known.clone().again(at, one_line(error)),
+                _ => Failing::new(at, one_line(error)),
             };
             (address.clone(), failing)
         };
@@ -53,7 +72,7 @@ impl FailedConnections {
     pub(crate) fn lasting(&self, now: Time) -> Option<String> {
         let lasts = |it: &Failing| self.is_recent(now) && self.at >= Some(it.since.after(REPORT_AFTER));
         let lasting = self.failing.iter().filter(|(_, it)| lasts(it)).take(MOST_NAMED);
-        let named = Vec::from_iter(lasting.map(|(address, it)| format!("{address} ({})", it.error.1))).join(", ");
+        let named = Vec::from_iter(lasting.map(|(address, it)| format!("{address} ({})", it.error))).join(", ");
         (!named.is_empty()).then_some(named)
     }
 }
@@ -75,5 +94,23 @@ mod tests {
         assert_eq!(after(11, None), "");
         assert_eq!(after(12, Some("reset")), "");
         assert_eq!(after(60, Some("reset")), "", "nothing is known about the time between");
+    }
+
+    #[test]
+    fn an_error_is_replaced_only_when_it_has_stopped_occurring() {
+        let mut connections = FailedConnections::default();
+        let mut after = |second: u64, error: &str| {
+            connections.record(Time(second * 1_000), &[("db-0".to_owned(), error.to_owned())]);
+            connections.lasting(Time(second * 1_000)).unwrap_or_default()
+        };
+        after(0, "timeout");
+        for second in (10..=300).step_by(10) {
+            let error = if second % 50 == 0 { "timeout" } else { "reset" };
+            assert_eq!(after(second, error), "db-0 (timeout)", "after {second} s");
+        }
+        for second in (310..360).step_by(10) {
+            assert_eq!(after(second, "refused"), "db-0 (timeout)", "after {second} s");
+        }
+        assert_eq!(after(360, "refused"), "db-0 (refused)");
     }
 }
