@@ -14,7 +14,7 @@ pub(crate) struct Scenario {
     pub(crate) name: &'static str,
     /// The behaviour that it shows, in one line.
     pub(crate) about: &'static str,
-    /// True if it disturbs other scenarios, through nodes, DNS, the API server or the operator.
+    /// True if it disturbs other scenarios, through nodes, DNS, the API server or the operator, or if their load would fail it.
     pub(crate) alone: bool,
     /// True if its tier also runs it with the newest release of each other etcd minor version.
     pub(crate) every_version: bool,

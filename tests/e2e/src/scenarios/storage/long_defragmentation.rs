@@ -25,7 +25,7 @@ use crate::wait::{secs, until, until_every};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Main, "defrag-unnoticed", "without an operator, each member of a large database is defragmented while it has no clients and takes none", automatic)
-        .every_version().within(600).needs(&[Tool::ClientLoad, Tool::Helm]),
+        .every_version().alone().within(600).needs(&[Tool::ClientLoad, Tool::Helm]),
     scenario!(Hard, "defrag-interrupted", "during the plugin's defragmentation etcd is killed, and later the other pods are deleted: they wait, and no write is lost", interrupted)
         .within(600).needs(&[Tool::ClientLoad]),
     scenario!(Hard, "defrag-power-loss", "a volume loses its unsynced writes during the copy: the same member returns with all data", power_loss)
