@@ -21,6 +21,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     "with a Pending pod, a member that is cut off, or no quorum, a cluster sends at most 10 API requests a minute",
     run
 )
+.alone()
 .within(1_000)];
 
 /// The time until the trouble counts as lasting, and the longest period of the polls from then on.
