@@ -34,8 +34,8 @@ use super::clock::ApiClock;
 use crate::net::request_counts::RequestCounts;
 
 /// The read timeout after which a connection is considered dead. The API server sends a bookmark on each watch once a
-/// minute (kube-apiserver's `defaultBookmarkFrequency`), so a healthy watch never times out and needs no extra
-/// requests.
+/// minute (kube-apiserver's `defaultBookmarkFrequency`), but only once its cache has passed the version at which the watch
+/// began (`cacheWatcher.process`). So on an idle Kubernetes, a healthy watch can time out too.
 const READ_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Creates an in-cluster client, or a client without credentials for `server`. Each response updates `clock`. `counts`
