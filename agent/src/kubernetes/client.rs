@@ -35,7 +35,7 @@ use crate::net::request_counts::RequestCounts;
 
 /// The read timeout after which a connection is considered dead. The API server sends a bookmark on each watch once a
 /// minute (kube-apiserver's `defaultBookmarkFrequency`), but only once its cache has passed the version at which the watch
-/// began (`cacheWatcher.process`). So on an idle Kubernetes, a healthy watch can time out too.
+/// began (`cacheWatcher.process`). So on an idle Kubernetes, a healthy watch can time out too, and is then resumed.
 const READ_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Creates an in-cluster client, or a client without credentials for `server`. Each response updates `clock`. `counts`
@@ -176,34 +176,57 @@ mod tests {
         }
     }
 
-    #[tokio::test]
-    async fn a_silent_watch_is_restarted() {
+    /// Starts an API server whose watches stay silent. Returns a client with a short read timeout, and the request lines.
+    async fn silent_api(counts: &RequestCounts) -> (Kubernetes, mpsc::UnboundedReceiver<String>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let (sender, mut requests) = mpsc::unbounded_channel();
+        let (sender, requests) = mpsc::unbounded_channel();
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 tokio::spawn(answer(stream, sender.clone()));
             }
         });
         let settings = Config::new(format!("http://{address}").parse().unwrap());
-        let counts = RequestCounts::default();
-        let client = client(
-            settings,
-            Duration::from_millis(200),
-            ApiClock::default(),
-            counts.clone(),
-        );
-        let reader = Arc::new(WorkloadReader::new(Kubernetes::new(client, &config())));
-        let watching = tokio::spawn(async move { reader.watch(watch::channel(None).0).await });
-        let mut watches = 0;
-        while watches < 2 {
+        let read_timeout = Duration::from_millis(200);
+        let client = client(settings, read_timeout, ApiClock::default(), counts.clone());
+        (Kubernetes::new(client, &config()), requests)
+    }
+
+    /// Skips the requests up to and including the next watch, and returns how many of them were lists.
+    async fn lists_before_watch(requests: &mut mpsc::UnboundedReceiver<String>) -> usize {
+        let mut lists = 0;
+        loop {
             let next = tokio::time::timeout(Duration::from_secs(60), requests.recv()).await;
-            let request = next.expect("the watch is begun again").unwrap();
-            watches += usize::from(request.contains("watch="));
+            if next.expect("a watch is begun").unwrap().contains("watch=") {
+                return lists;
+            }
+            lists += 1;
         }
+    }
+
+    #[tokio::test]
+    async fn a_silent_watch_is_restarted() {
+        let counts = RequestCounts::default();
+        let (api, mut requests) = silent_api(&counts).await;
+        let reader = Arc::new(WorkloadReader::new(api));
+        let watching = tokio::spawn(async move { reader.watch(watch::channel(None).0).await });
+        lists_before_watch(&mut requests).await;
+        lists_before_watch(&mut requests).await;
         watching.abort();
-        assert!(counts.family().get(&[("code", "200".to_owned())]).unwrap().get() >= watches as u64);
+        assert!(counts.family().get(&[("code", "200".to_owned())]).unwrap().get() >= 2);
+    }
+
+    #[tokio::test]
+    async fn a_silent_watch_of_the_record_is_resumed_and_stays_valid() {
+        let (api, mut requests) = silent_api(&RequestCounts::default()).await;
+        let (sender, state) = watch::channel(None);
+        let watching = tokio::spawn(api.watch_record(sender));
+        lists_before_watch(&mut requests).await;
+        let before = state.borrow().clone();
+        assert!(before.is_some());
+        assert_eq!(lists_before_watch(&mut requests).await, 0);
+        assert_eq!(*state.borrow(), before);
+        watching.abort();
     }
 
     /// A CA certificate, and a server configuration with a certificate that the CA signed.

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
+use std::io;
 use std::time::{Duration, Instant};
 
 use futures::StreamExt;
@@ -108,6 +109,8 @@ where
         while let Some(event) = events.next().await {
             match event {
                 Ok(event) => note(event),
+                // On an idle Kubernetes, a healthy watch is silent too. The watcher resumes it, and so misses no event.
+                Err(error) if timed_out_in_silence(&error) => {}
                 Err(error) => {
                     tracing::debug!(%error, url = api.resource_url(), "a watch failed; polling until it works again");
                     break;
@@ -121,4 +124,14 @@ where
         }
         tokio::time::sleep(backoff.pause()).await;
     }
+}
+
+/// Whether an established watch has reached the client's read timeout.
+fn timed_out_in_silence(error: &watcher::Error) -> bool {
+    let watcher::Error::WatchFailed(error) = error else {
+        return false;
+    };
+    anyhow::Chain::new(error)
+        .filter_map(|cause| cause.downcast_ref::<io::Error>())
+        .any(|cause| cause.kind() == io::ErrorKind::TimedOut)
 }
