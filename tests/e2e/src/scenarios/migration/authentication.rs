@@ -17,6 +17,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     "a cluster with authentication migrates once the Secret has root's password; its users and passwords survive",
     migration
 )
+.alone()
 .every_version()];
 
 /// The old cluster's users, as its administrator has set them up.
