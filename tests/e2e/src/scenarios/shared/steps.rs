@@ -102,7 +102,8 @@ pub(crate) fn offered(message: &str) -> Result<String> {
 /// Runs the two commands that the reason `CertificatesLost` offers, as an administrator would copy them.
 pub(crate) async fn reissue_certificates(cluster: &Cluster<'_>, message: &str) -> Result<()> {
     let commands = message.split("kubectl ").skip(1);
-    let commands: Vec<&str> = commands.filter_map(|rest| rest.split([',', '.']).next()).collect();
+    let commands = commands.filter_map(|rest| rest.split(',').next());
+    let commands: Vec<&str> = commands.map(|command| command.trim_end_matches('.')).collect();
     ensure!(commands.len() == 2, "{message}");
     cluster.cx.kubectl.run_line(commands[0]).await?;
     until("the pods to be gone", secs(120), async || {
