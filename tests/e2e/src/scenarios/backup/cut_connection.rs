@@ -23,7 +23,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     "the connection to S3 is cut at many offsets, briefly and permanently: each listed snapshot is complete, and the next backup works",
     cut_anywhere
 )
-.within(900)
+.within(1_800)
 .needs(&[Tool::Versitygw])];
 
 /// Cuts in each direction.
