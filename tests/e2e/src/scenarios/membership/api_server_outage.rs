@@ -6,8 +6,9 @@ use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 
-use crate::cluster::By;
+use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
+use crate::etcd::connect;
 use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
@@ -75,6 +76,7 @@ async fn resize(cx: &Ctx, from: u32, to: u32) -> Result<()> {
         after.cluster_id == before.cluster_id,
         "it is another cluster: {before:?}, {after:?}"
     );
+    service_is_current(&cluster).await?;
     let report = writer.finish(&cluster).await?;
     ensure!(
         report.longest_gap < secs(10),
@@ -126,4 +128,17 @@ async fn away(cx: &Ctx, seconds: u64) -> Result<()> {
     cx.fault("api-down").await?;
     tokio::time::sleep(secs(seconds)).await;
     cx.fault("api-up").await.map(drop)
+}
+
+/// Waits until the Service leads to no deleted pod. After an outage, kube-proxy pauses for up to 60 s before it watches, and again
+/// before it lists. It picks an endpoint at random, so one connection proves nothing.
+async fn service_is_current(cluster: &Cluster<'_>) -> Result<()> {
+    let address = cluster.service_address().await?;
+    until("kube-proxy to update the Service's rules", secs(130), async || {
+        for _ in 0..20 {
+            connect(&address).await?;
+        }
+        Ok(())
+    })
+    .await
 }
