@@ -11,7 +11,8 @@ use crate::net::http_get::http_get;
 
 /// The revision of the last compaction; -1 before the first.
 const FORGOTTEN: &str = "etcd_debugging_mvcc_compact_revision";
-/// The numbers of compactions that etcd has begun and finished since it started.
+/// The numbers of compactions that etcd has begun and finished since it started. The first counts a compaction only once its index
+/// is compacted, which takes seconds with a million keys.
 const BEGUN: &str = "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count";
 const FINISHED: &str = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count";
 
@@ -76,11 +77,6 @@ impl MetricsPage {
             running: self.count(BEGUN, "") > self.count(FINISHED, ""),
             any_finished: self.count(FINISHED, "") > 0,
         }
-    }
-
-    /// The number of compactions that this etcd has finished since it started.
-    pub(crate) fn finished_compactions(&self) -> u64 {
-        self.count(FINISHED, "")
     }
 
     /// A value that changes whenever etcd loads its database again: its start time, and the number of snapshots that it has received.

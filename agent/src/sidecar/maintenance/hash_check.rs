@@ -1,8 +1,8 @@
 //! Compares the members' data. A faulty disk or a bug in etcd can change one member's data, and its clients then read
 //! wrong values.
 //!
-//! At each compaction etcd hashes everything that it keeps. Each agent fetches that hash from its own member, which
-//! costs nothing if etcd [has stored it](super::stored_hash), and compares it with the hashes that the other agents report.
+//! At each compaction etcd hashes everything that it keeps. Each agent fetches that hash from its own member, and compares
+//! it with the hashes that the other agents report. For a large database, it [waits for the next compaction](super::superseded).
 //!
 //! etcd has its own check (`CompactHashCheck`), but with that, one faulty member makes every member refuse every
 //! request.
@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::followers::report_of;
-use super::stored_hash::StoredHash;
+use super::superseded::Compactions;
 use crate::etcd::{Etcd, ListedMember, MemberStatus};
 use crate::net::pod_metrics::{LastCompaction, MetricsPage};
 use crate::pod::config::Config;
@@ -64,7 +64,7 @@ impl HashCheck {
             member: None,
             asked: None,
             judged: None,
-            stored: StoredHash::default(),
+            compactions: Compactions::default(),
             data,
         };
         tokio::spawn(worker.work());
@@ -93,7 +93,7 @@ struct HashCheckWorker {
     asked: Option<i64>,
     /// The revision of the last hash that was compared.
     judged: Option<i64>,
-    stored: StoredHash,
+    compactions: Compactions,
     data: watch::Sender<HashCheckResult>,
 }
 
@@ -116,9 +116,7 @@ impl HashCheckWorker {
             (self.member, self.asked, self.judged) = (Some(member), None, None);
             self.data.send_replace(HashCheckResult::default());
         }
-        if let Some(revision) = self.new_hash().await?
-            && (own.usage.used <= QUICK_TO_HASH || self.stored.has(revision))
-        {
+        if let Some(revision) = self.new_hash(own.usage.used).await? {
             self.asked = Some(revision);
             let hash = self.etcd.data_hash(&self.url, revision, REQUEST_TIMEOUT).await?;
             // A hash computed on demand covers fewer revisions than the other members' hashes.
@@ -143,9 +141,13 @@ impl HashCheckWorker {
         Ok(())
     }
 
-    /// The revision of the last compaction, if its hash is ready and has not been requested yet.
-    async fn new_hash(&mut self) -> Result<Option<i64>> {
+    /// The revision of a compaction whose hash is harmless to request, and has not been requested yet.
+    async fn new_hash(&mut self, bytes_in_use: u64) -> Result<Option<i64>> {
         let before = self.read_compaction().await?;
+        if bytes_in_use > QUICK_TO_HASH {
+            let superseded = self.compactions.superseded();
+            return Ok(superseded.filter(|revision| Some(*revision) > self.asked));
+        }
         if before.revision.is_none() || before.revision == self.asked {
             return Ok(None);
         }
@@ -155,8 +157,9 @@ impl HashCheckWorker {
 
     async fn read_compaction(&mut self) -> Result<LastCompaction> {
         let page = MetricsPage::read(&self.url, METRICS_PORT, REQUEST_TIMEOUT).await?;
-        self.stored.note(&page);
-        Ok(page.last_compaction())
+        let compaction = page.last_compaction();
+        self.compactions.note(compaction.revision);
+        Ok(compaction)
     }
 
     /// Compares the hashes with those of the other voters whose agents respond.
@@ -191,8 +194,7 @@ impl HashCheckWorker {
     }
 }
 
-/// The revision of the compaction `before`, if etcd will not hash its whole database for it, which blocks writes. That
-/// holds if the compaction has finished, or if a later one has begun: etcd then has the hash, or refuses at once.
+/// The revision of the compaction `before`, if etcd probably has its hash: the compaction has finished, or a later one has begun.
 fn hashed(before: LastCompaction, now: LastCompaction) -> Option<i64> {
     let is_ready = now.any_finished && (now.revision > before.revision || !now.running);
     before.revision.filter(|_| is_ready)

@@ -15,7 +15,7 @@ mod password;
 mod reach;
 mod slow_disk;
 mod space;
-mod stored_hash;
+mod superseded;
 mod task;
 mod users;
 pub(crate) mod wal_upgrade;

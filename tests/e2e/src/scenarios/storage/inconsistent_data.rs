@@ -4,10 +4,12 @@ use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt as _;
 
 use anyhow::{Context as _, Result, ensure};
+use tokio::time::sleep;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, scenario};
+use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::many_keys::{fill, metric};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{etcd_of, revision};
 use crate::wait::{secs, until};
@@ -23,6 +25,15 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .within(600),
     scenario!(
         Hard,
+        "wrong-data-large",
+        "the same in a large database, whose hashes are compared one compaction later, so that etcd never computes one",
+        wrong_data_large
+    )
+    .every_version()
+    .within(600)
+    .needs(&[Tool::ClientLoad]),
+    scenario!(
+        Hard,
         "corrupt-alarm",
         "the same with etcd's own check, whose alarm makes every pod unready",
         corrupt_alarm
@@ -33,9 +44,38 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 const KEY: &str = "paid";
 const WRITTEN: &str = "a thousand and one";
 const READ: &str = "a thousand and two";
+/// The time in which every agent has checked its member's hashes once.
+const CHECK_SECONDS: u64 = 75;
+/// The metric with the number of hashes for which etcd has read its whole database.
+const COMPUTED_HASHES: &str = "etcd_mvcc_hash_rev_duration_seconds_count";
 
 async fn wrong_data(cx: &Ctx) -> Result<()> {
     replaced(cx, false).await
+}
+
+async fn wrong_data_large(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    cx.kubectl.apply(&cluster.manifest(3)).await?;
+    cluster.converged(3, secs(180)).await?;
+    fill(&cluster, "/live/", 4_000, 10_000).await?;
+    let leader = cluster.leader().await?;
+    let liar = (leader + 1) % 3;
+    let leader = cluster.seat(leader);
+    write_and_falsify(&cluster, &leader, liar, false).await?;
+    let first = compact(&cluster, &leader).await?;
+    sleep(secs(CHECK_SECONDS)).await;
+    etcdctl(cx, &leader, "put other value").await?;
+    compact(&cluster, &leader).await?;
+    is_named(&cluster, &cluster.seat(liar)).await?;
+    // A request for the newest hash would move the verdict to the second compaction.
+    sleep(secs(CHECK_SECONDS)).await;
+    let status = cluster.seat_status(liar).await?;
+    ensure!(status["differsAt"] == first, "expected revision {first}: {status}");
+    for pod in cluster.pods().await?.into_values() {
+        let computed = metric(&pod.ip.context("no address")?, COMPUTED_HASHES).await?;
+        ensure!(computed == 0.0, "{} has computed {computed} hashes", pod.name);
+    }
+    Ok(())
 }
 
 async fn corrupt_alarm(cx: &Ctx) -> Result<()> {
@@ -58,34 +98,13 @@ async fn replaced(cx: &Ctx, etcd_checks: bool) -> Result<()> {
     let leader = cluster.leader().await?;
     let liar = (leader + 1) % 3;
     let (leader, name) = (cluster.seat(leader), cluster.seat(liar));
-    // As a list, because the value has spaces and no shell is involved.
-    let put = ["exec", &leader, "-c", "etcd", "--", "etcdctl", "put", KEY, WRITTEN];
-    cx.kubectl.run(&put).await?;
-    until("the changed byte to be read", secs(20), async || {
-        falsify(&cluster, liar)?;
-        // etcd may serve the value from a cached read buffer until the next write.
-        let written = etcdctl(cx, &leader, "put other value").await;
-        ensure!(written.is_ok() || etcd_checks, "{written:?}");
-        let read = etcdctl(cx, &name, &format!("get {KEY} --consistency=s --print-value-only")).await?;
-        ensure!(read.trim() == READ, "{name} says {read:?}");
-        Ok(())
-    })
-    .await?;
+    write_and_falsify(&cluster, &leader, liar, etcd_checks).await?;
     if etcd_checks {
-        alarm(&plugin, &leader).await?
+        alarm(&plugin, &leader).await?;
     } else {
-        _ = etcdctl(cx, &leader, &format!("compact {}", revision(&cluster).await?)).await?
+        compact(&cluster, &leader).await?;
     }
-    let said = until("the status to name the member", secs(300), async || {
-        let said = cluster.condition("Degraded").await?;
-        ensure!(
-            said.contains("differs from the majority") && said.contains(&name),
-            "{said:?}"
-        );
-        Ok(said)
-    })
-    .await?;
-    cx.note(said);
+    is_named(&cluster, &name).await?;
     for seat in (0..3).filter(|seat| *seat != liar) {
         let status = cluster.seat_status(seat).await?;
         ensure!(status["differsAt"].is_null(), "{status}");
@@ -104,6 +123,47 @@ async fn replaced(cx: &Ctx, etcd_checks: bool) -> Result<()> {
     let read = etcdctl(cx, &name, &format!("get {KEY} --consistency=s --print-value-only")).await?;
     ensure!(read.trim() == WRITTEN, "{name} says {read:?}");
     cluster.check_data("before").await
+}
+
+/// Writes the key through the leader, and changes its value in the database of the seat `liar`. With `may_refuse`, etcd's own check
+/// may stop further writes.
+async fn write_and_falsify(cluster: &Cluster<'_>, leader: &str, liar: u32, may_refuse: bool) -> Result<()> {
+    let (cx, name) = (cluster.cx, cluster.seat(liar));
+    // As a list, because the value has spaces and no shell is involved.
+    let put = ["exec", leader, "-c", "etcd", "--", "etcdctl", "put", KEY, WRITTEN];
+    cx.kubectl.run(&put).await?;
+    until("the changed byte to be read", secs(20), async || {
+        falsify(cluster, liar)?;
+        // etcd may serve the value from a cached read buffer until the next write.
+        let written = etcdctl(cx, leader, "put other value").await;
+        ensure!(written.is_ok() || may_refuse, "{written:?}");
+        let read = etcdctl(cx, &name, &format!("get {KEY} --consistency=s --print-value-only")).await?;
+        ensure!(read.trim() == READ, "{name} says {read:?}");
+        Ok(())
+    })
+    .await
+}
+
+/// Compacts all history through this pod, and returns the revision.
+async fn compact(cluster: &Cluster<'_>, pod: &str) -> Result<i64> {
+    let revision = revision(cluster).await?;
+    etcdctl(cluster.cx, pod, &format!("compact {revision}")).await?;
+    Ok(revision)
+}
+
+/// Waits until the status says that this member's data differs.
+async fn is_named(cluster: &Cluster<'_>, name: &str) -> Result<()> {
+    let said = until("the status to name the member", secs(300), async || {
+        let said = cluster.condition("Degraded").await?;
+        ensure!(
+            said.contains("differs from the majority") && said.contains(name),
+            "{said:?}"
+        );
+        Ok(said)
+    })
+    .await?;
+    cluster.cx.note(said);
+    Ok(())
 }
 
 /// Changes the value in a running member's database file. It may not be there yet, or be changed already.
