@@ -15,14 +15,17 @@ impl Compactions {
     /// Records a reading of the compacted revision.
     pub(super) fn note(&mut self, revision: Option<i64>) {
         if revision != self.newest {
-            (self.previous, self.newest) = (self.newest, revision);
+            self.previous = self.newest;
+            self.newest = revision;
         }
     }
 
     /// The revision of the compaction before the newest one.
     pub(super) fn superseded(&self) -> Option<i64> {
+        let previous = self.previous?;
+        let newest = self.newest?;
         // The revision goes back when the member gets other data.
-        self.previous.filter(|_| self.previous < self.newest)
+        if previous < newest { Some(previous) } else { None }
     }
 }
 

@@ -128,7 +128,8 @@ async fn replaced(cx: &Ctx, etcd_checks: bool) -> Result<()> {
 /// Writes the key through the leader, and changes its value in the database of the seat `liar`. With `may_refuse`, etcd's own check
 /// may stop further writes.
 async fn write_and_falsify(cluster: &Cluster<'_>, leader: &str, liar: u32, may_refuse: bool) -> Result<()> {
-    let (cx, name) = (cluster.cx, cluster.seat(liar));
+    let cx = cluster.cx;
+    let name = cluster.seat(liar);
     // As a list, because the value has spaces and no shell is involved.
     let put = ["exec", leader, "-c", "etcd", "--", "etcdctl", "put", KEY, WRITTEN];
     cx.kubectl.run(&put).await?;
