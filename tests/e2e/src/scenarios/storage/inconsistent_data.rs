@@ -55,8 +55,7 @@ async fn wrong_data(cx: &Ctx) -> Result<()> {
 
 async fn wrong_data_large(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
-    cx.kubectl.apply(&cluster.manifest(3)).await?;
-    cluster.converged(3, secs(180)).await?;
+    cluster.create(3).await?;
     fill(&cluster, "/live/", 4_000, 10_000).await?;
     let leader = cluster.leader().await?;
     let liar = (leader + 1) % 3;
