@@ -30,7 +30,8 @@ pub(super) enum Operation {
     Upgrade,
 }
 
-/// The operations in their order, by their names for `CASE`.
+/// The operations in their order, by their names for `CASE`. Scaling is last, because it ends the run on a machine that
+/// is too small for a fourth member.
 pub(super) const ALL: [(&str, Operation); 11] = [
     ("idle", Operation::Idle),
     ("compaction", Operation::Compaction),
@@ -40,9 +41,9 @@ pub(super) const ALL: [(&str, Operation); 11] = [
     ("backup", Operation::Backup),
     ("rollout", Operation::Rollout),
     ("delete-pods", Operation::AllPodsDeleted),
-    ("scale", Operation::Scaling),
     ("lose-volume", Operation::LostVolume),
     ("upgrade", Operation::Upgrade),
+    ("scale", Operation::Scaling),
 ];
 
 impl Operation {
