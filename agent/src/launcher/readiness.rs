@@ -7,6 +7,7 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
+use std::pin::pin;
 use std::time::Duration;
 
 use muster_api::protocol::names::METRICS_PORT;
@@ -23,8 +24,11 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// The minimum and maximum polling interval while etcd is ready.
 const MIN_INTERVAL: Duration = Duration::from_millis(900);
 const MAX_INTERVAL: Duration = Duration::from_secs(5);
-/// The timeout of `/readyz`, which reads the store.
-const CHECK_TIMEOUT: Duration = Duration::from_secs(4);
+/// The timeout of `/readyz`, which makes a linearizable read. It exceeds etcd's own request timeout of 7 s, so that slow
+/// disks do not empty the Service of a cluster that still serves.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
+/// After this time, a pending check also counts as a miss, so that a hung etcd leaves the Service sooner.
+const OVERDUE: Duration = Duration::from_secs(4);
 /// The number of consecutive failed checks that are tolerated, so that a slow disk does not turn all clients away.
 const MISSES: u8 = 2;
 
@@ -105,8 +109,7 @@ pub(super) async fn poll(readiness: watch::Sender<Readiness>, probed: &Notify) {
             return;
         }
         let was_ready = readiness.borrow().ready;
-        let ready = check_ready(etcd, was_ready, &mut kept).await;
-        readiness.send_modify(|now| now.note_check(ready && now.runs.is_some()));
+        record(check_ready(etcd, was_ready, &mut kept), &readiness).await;
         if readiness.borrow().ready {
             // Check right after the kubelet's probe, which wakes this process every second anyway. The next probe gets
             // the result.
@@ -121,6 +124,18 @@ pub(super) async fn poll(readiness: watch::Sender<Readiness>, probed: &Notify) {
             sleep(RETRY_INTERVAL).await;
         }
     }
+}
+
+/// Records the result of a check, and a miss before it if the check is overdue.
+async fn record(check: impl Future<Output = bool>, readiness: &watch::Sender<Readiness>) {
+    let mut check = pin!(check);
+    let ready = if let Ok(ready) = timeout(OVERDUE, &mut check).await {
+        ready
+    } else {
+        readiness.send_modify(|now| now.note_check(false));
+        check.await
+    };
+    readiness.send_modify(|now| now.note_check(ready && now.runs.is_some()));
 }
 
 /// Checks `/readyz`, and confirms a first success with a second request. A joining etcd can pass the non-learner check
@@ -183,6 +198,38 @@ mod tests {
         assert!(!is_ready(&readiness));
         readiness.note_check(true);
         assert!(is_ready(&readiness));
+    }
+
+    /// A check that ends with this result after so many seconds.
+    async fn check_of(seconds: u64, ready: bool) -> bool {
+        sleep(Duration::from_secs(seconds)).await;
+        ready
+    }
+
+    fn running() -> watch::Sender<Readiness> {
+        let mut readiness = Readiness::default();
+        readiness.note_run(Some((Pid::INIT, "data".into())));
+        watch::Sender::new(readiness)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_etcd_with_slow_reads_becomes_ready_and_stays_ready() {
+        let readiness = running();
+        for _ in 0..5 {
+            record(check_of(6, true), &readiness).await;
+            assert!(is_ready(&readiness.borrow()));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_hung_etcd_is_unready_before_its_second_check_times_out() {
+        let readiness = running();
+        record(check_of(0, true), &readiness).await;
+        record(check_of(CHECK_TIMEOUT.as_secs(), false), &readiness).await;
+        assert!(is_ready(&readiness.borrow()));
+        let second = record(check_of(CHECK_TIMEOUT.as_secs(), false), &readiness);
+        assert!(timeout(Duration::from_secs(5), second).await.is_err());
+        assert!(!is_ready(&readiness.borrow()));
     }
 
     #[test]
