@@ -59,6 +59,7 @@ impl Agent {
     pub(super) async fn observe(&mut self, needs: &BTreeSet<Need>) {
         wording::set_installer(self.ctx.workload.settings().installer);
         self.observer.observe(&mut self.member, needs).await;
+        self.member.observed.disk_hangs = self.sickness.disk_hangs();
     }
 
     /// Asks the membership core. Returns the decision and its time.

@@ -114,6 +114,11 @@ impl Sickness {
         self.outcome.subscribe()
     }
 
+    /// Whether the last verdict found that the disk hangs.
+    pub(crate) fn disk_hangs(&self) -> bool {
+        self.outcome.borrow().finding == Some(Finding::DiskStalled)
+    }
+
     async fn judge(self: Arc<Self>, events: EventWriter, restarts: Counter) {
         let mut history = History::default();
         let mut restarted_plan = None;

@@ -177,6 +177,7 @@ impl View {
             elsewhere: BTreeMap::new(),
             version_gap: None,
             limit_gap: None,
+            disk_hangs: false,
             lacks_etcdutl: false,
             lacks_password: false,
             record_emptied: false,

@@ -19,8 +19,8 @@
 //!
 //! - A request applies to one seat and one outage. The name is discarded when the quorum returns, so a forgotten
 //!   request cannot trigger a recovery years later.
-//! - Until `begun`, any agent whose member of the old cluster has a leader may withdraw the claim, because the claiming
-//!   seat may never return. The data is untouched until then, because that quorum may need this member.
+//! - Until `begun`, any agent whose member of the old cluster has a leader and a working disk may withdraw the claim,
+//!   because the claiming seat may never return. The data is untouched until then, because that quorum may need this member.
 //! - If the WAL shows that a leader appeared while etcd was stopping, etcd starts again and gets time to find it.
 //! - No other member is stopped before step 5.
 //!
@@ -92,6 +92,10 @@ pub(crate) fn while_running(observed: &Observed, now: Time) -> Option<Draft> {
         return Some(Draft::act(Phase::Joining, Reason::Superseded, why, [Action::EndForSuccessor]).reading(NEEDS));
     }
     if has_leader {
+        // An etcd that is blocked on its disk keeps naming its last leader, long after the quorum is lost.
+        if observed.disk_hangs {
+            return None;
+        }
         let open = birth.phase == BirthPhase::Claimed && !birth.begun;
         let after = birth.predecessors.last() == Some(&own) && (open || birth.is_abandoned());
         return (observed.claims_successor() || after).then(|| {

@@ -7,6 +7,7 @@
 //! seat: 1                             the deciding seat; resets everything else
 //! etcd: absent | blocked | lock fails some words | awaits a plan | awaits a plan, corrupt | runs
 //! etcdutl: missing | present                                     in etcd's image
+//! disk: hangs | works
 //! hook: waits | answered | no
 //! volume: empty | join a1@c1, wal a1@c1, wal seen, leftovers, tombstone a1@c1, once v9, corrupt before, unreadable
 //! volume: …, snapshot for t                                      a snapshot was uploaded for the claim with that token
@@ -150,6 +151,7 @@ impl Scene {
             "replicas" => o.replicas = Some(number(value)?),
             "leaderless" => o.leaderless_since = Some(since(value, self.now)?),
             "outage" => o.outage = (value != "none").then(|| value.to_owned()),
+            "disk" => o.disk_hangs = value == "hangs",
             "etcdutl" => o.lacks_etcdutl = value == "missing",
             "password" => o.lacks_password = value == "unusable",
             "watched record" => o.record_emptied = value == "emptied",

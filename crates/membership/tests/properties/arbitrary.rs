@@ -291,6 +291,7 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         peers: c.reading(|c| c.peers(seat, leader)),
         retires: c.rarely(4),
         database: u64::from(c.up_to(9)) << 27,
+        disk_hangs: bytes.last().is_some_and(|byte| byte % 8 == 4),
         lacks_password: bytes.last().is_some_and(|byte| byte % 8 == 6),
         record_emptied: bytes.last().is_some_and(|byte| byte % 8 == 5),
         lacks_etcdutl: bytes.last().is_some_and(|byte| byte % 8 == 7),

@@ -332,6 +332,8 @@ pub struct Observed {
     pub election_slack: Duration,
     /// The seat's volume.
     pub disk: Disk,
+    /// Whether writes to the volume have [stalled](crate::sickness::Finding::DiskStalled).
+    pub disk_hangs: bool,
     /// The etcd container.
     pub launcher: Launcher,
     /// Whether the launcher has reported that etcd's image has no `etcdutl`.
@@ -448,6 +450,7 @@ impl Observed {
             election_slack: Duration::ZERO,
             disk: Disk::default(),
             launcher: Launcher::Absent,
+            disk_hangs: false,
             lacks_etcdutl: false,
             lacks_password: false,
             drained: false,

@@ -109,6 +109,7 @@ impl Seen<'_> {
             return ensure(serves && self.is_founder(birth), "there is no quorum, or not its claim");
         }
         ensure(self.has_leader(), "there is no quorum")?;
+        ensure(!self.o.disk_hangs, "its leader may be long gone")?;
         let claimed = self.o.disk.claimed.is_some_and(|claimed| Ok(claimed) != self.data());
         let after = self.data().is_ok_and(|data| birth.predecessors.last() == Some(&data));
         let open = birth.phase == BirthPhase::Claimed && !birth.begun;
