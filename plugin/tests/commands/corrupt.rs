@@ -25,7 +25,7 @@ pub(crate) fn corrupt(world: &World) -> Result<()> {
     );
     let doctor = || anyhow::Ok(String::from_utf8(world.run(&["doctor", "db"])?.stdout)?);
     let found = doctor()?;
-    let advice = format!("data-db-{seat}");
+    let advice = format!("kubectl muster replace db db-{seat}");
     ensure!(
         found.contains(&format!("CORRUPT alarm for db-{seat}")) && found.contains(&advice),
         "{found}"
