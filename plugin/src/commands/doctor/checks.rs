@@ -427,7 +427,10 @@ pub(super) mod tests {
         );
         for alarms in [&["alarm:CORRUPT "][..], &["memberID:7 alarm:CORRUPT "], &[first, last]] {
             let unclear = reported(alarms);
-            assert!(unclear.contains("CORRUPT") && !unclear.contains("PVC"), "{unclear}");
+            assert!(
+                unclear.contains("CORRUPT") && !unclear.contains("replace db"),
+                "{unclear}"
+            );
         }
         let full = reported(&["memberID:161 alarm:NOSPACE "]);
         assert!(
