@@ -120,7 +120,7 @@ async fn watch(cluster: &Rc<Cluster>, plan: &Plan) -> Result<()> {
     judge::look(cluster, SIZE).await.map(drop)
 }
 
-/// Strikes twice. After a failure an agent leaves databases alone for an hour; the next one does not know of that.
+/// Kills etcd during one defragmentation, and the leader's agent during another.
 async fn interrupt(cluster: &Rc<Cluster>) -> Result<()> {
     let seat = begun(cluster).await?;
     println!("the etcd of seat {seat} is killed while its database is written anew");
@@ -135,10 +135,29 @@ async fn interrupt(cluster: &Rc<Cluster>) -> Result<()> {
         left == 0,
         "{left} bytes of an unfinished database are left on the volume"
     );
+    // After a failure, an agent waits for an hour. Its successor does not know of the failure, but must heed etcd's exit.
     kill_agent(cluster).await?;
-    let seat = begun(cluster).await?;
+    until("the agents to postpone the next attempt", secs(60), async || {
+        ensure_postponed(cluster, seat).await
+    })
+    .await?;
+    // As `kubectl muster defrag` does. The agents then continue with the other members.
+    let mut client = etcd::connect(cluster.pod(seat)?.address).await?;
+    let by_hand = async { client.defragment().await.context("cannot defragment by hand") };
+    let (seat, _) = tokio::try_join!(begun(cluster), by_hand)?;
     println!("the agent beside the leader is killed while the database of seat {seat} is written anew");
     kill_agent(cluster).await
+}
+
+/// Checks that the leader's agent gives the exit of the etcd in `seat` as its reason to wait.
+async fn ensure_postponed(cluster: &Cluster, seat: u32) -> Result<()> {
+    let (_, leader) = cluster.leader().await?;
+    let progress = judge::agent_report(leader).await?["defragmentation"].to_string();
+    ensure!(
+        progress.contains(&format!("-{seat} exited during the last one")),
+        "the leader's agent reports {progress}"
+    );
+    Ok(())
 }
 
 /// The beginning of the name of a database that etcd writes anew.
