@@ -312,11 +312,16 @@ impl<'a> Cluster<'a> {
         format!("{CLUSTER_LABEL}={}", self.name)
     }
 
-    /// The cluster's pods, by name.
-    pub(crate) async fn pods(&self) -> Result<BTreeMap<String, PodView>> {
+    /// The cluster's pods, without changing the credentials that connections to them use.
+    pub(crate) async fn list_pods(&self) -> Result<Vec<PodView>> {
         let labelled = ListParams::default().labels(&self.selector());
         let pods = self.cx.pods().list(&labelled).await?;
-        let pods: Vec<_> = pods.items.iter().map(PodView::of).collect();
+        Ok(pods.items.iter().map(PodView::of).collect())
+    }
+
+    /// The cluster's pods, by name. From now on, connections to them use this handle's certificates and password.
+    pub(crate) async fn pods(&self) -> Result<BTreeMap<String, PodView>> {
+        let pods = self.list_pods().await?;
         let certificates = self.certificates().await?;
         for address in pods.iter().filter_map(PodView::client_address) {
             if let Some((host, _)) = address.rsplit_once(':') {

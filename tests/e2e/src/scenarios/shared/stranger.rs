@@ -31,7 +31,7 @@ pub(crate) async fn stays_locked_out<T>(cluster: &Cluster<'_>, work: impl Future
 async fn first_open_pod(cluster: &Cluster<'_>, refusals: &mut usize) -> Result<String> {
     loop {
         // The address of a pod that has terminated may already be another cluster's.
-        let pods = cluster.pods().await?.into_values().filter(|pod| !pod.terminating);
+        let pods = cluster.list_pods().await?.into_iter().filter(|pod| !pod.terminating);
         let hosts: Vec<_> = pods.filter_map(|pod| pod.ip).collect();
         for _ in 0..ATTEMPTS {
             let answers = join_all(hosts.iter().map(|host| timeout(READ_TIMEOUT, read(host)))).await;
