@@ -114,7 +114,12 @@ impl<'a> Archive<'a> {
 
     /// Waits until a revision of the cluster with this ID can be restored; returns its timeline, as the catalog has it.
     pub(crate) async fn reaches(&self, cluster_id: &str, revision: i64) -> Result<Value> {
-        let what = format!("revision {revision} of cluster {cluster_id} in the store");
+        self.reaches_in(1, cluster_id, revision).await
+    }
+
+    /// Waits until at least `count` timelines have the revision; returns the last of them.
+    pub(crate) async fn reaches_in(&self, count: usize, cluster_id: &str, revision: i64) -> Result<Value> {
+        let what = format!("revision {revision} of cluster {cluster_id} in {count} of the store's timelines");
         until_every(&what, secs(120), Duration::from_millis(200), async || {
             let catalog = self.catalog().await?;
             let covers = |range: &Value| {
@@ -124,8 +129,10 @@ impl<'a> Archive<'a> {
             let has_it = |timeline: &&Value| {
                 timeline["clusterID"] == cluster_id && timeline["ranges"].as_array().into_iter().flatten().any(covers)
             };
-            let timeline = catalog["timelines"].as_array().into_iter().flatten().rfind(has_it);
-            timeline.cloned().with_context(|| catalog["timelines"].to_string())
+            let timelines = catalog["timelines"].as_array().into_iter().flatten();
+            let mut found: Vec<_> = timelines.filter(has_it).cloned().collect();
+            ensure!(found.len() >= count, "{}", catalog["timelines"]);
+            found.pop().context("no timeline")
         })
         .await
     }

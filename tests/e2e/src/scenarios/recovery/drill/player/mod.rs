@@ -191,7 +191,9 @@ impl<'a> Player<'a> {
         let (archive, id) = (self.backups.archive, self.clients.id.clone());
         archive.has_no_predecessor().await?;
         let revision = self.clients.put(seat, 1).await?;
-        archive.reaches(&id, revision).await?;
+        // A first base that is still being taken would get the next keys too, and its timeline could not restore this point.
+        let archivers = self.backups.schedule_names().len();
+        archive.reaches_in(archivers, &id, revision).await?;
         let time = moment().await;
         let end = self.clients.put(seat, 2).await?;
         let timeline = archive.reaches(&id, end).await?;
