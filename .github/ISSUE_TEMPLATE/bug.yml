@@ -21,7 +21,7 @@ body:
       description: |
         Run `kubectl muster report NAME`, and drop the archive here. It has the objects, the Events and the logs.
         Secrets are taken out, but etcd's log can name keys: look into it before you publish it.
-        Without the plugin: `kubectl get etcdcluster NAME -o yaml`, and the logs of the containers `agent` and `etcd`.
+        Without the plugin: `kubectl get etcdcluster.etcd.etcd.io NAME -o yaml`, and the logs of the containers `agent` and `etcd`.
     validations:
       required: true
   - type: textarea

@@ -493,7 +493,7 @@ groups:
       summary: Continuous backups are failing.
       description: >-
         The archiver of {{ $value }} EtcdCluster(s) is behind or not running. The condition Archiving has the cause: kubectl
-        describe etcdbackupschedules --all-namespaces
+        describe etcdbackupschedules.etcd.etcd.io --all-namespaces
       failure_mode: Continuous backup falls behind
       runbook: docs/troubleshooting/failure-modes.md#continuous-backup-falls-behind
 

@@ -73,7 +73,7 @@ impl Missing {
                 action: "Check spec.bootstrap.restore.backupName against the existing backups. To use another one, \
                          delete the EtcdCluster and create it again."
                     .into(),
-                command: kubectl.command("get etcdbackups"),
+                command: kubectl.command("get etcdbackups.etcd.etcd.io"),
             }),
         });
     }

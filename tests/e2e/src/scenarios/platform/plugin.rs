@@ -225,7 +225,7 @@ async fn missing_backup(plugin: &Plugin<'_>) -> Result<()> {
     cx.step("kubectl apply orphan, whose EtcdBackup does not exist");
     cx.kubectl.apply(&orphan).await?;
     let why = plugin.tell("why orphan").await?;
-    let command = format!("kubectl get etcdbackups -n {}", cx.namespace);
+    let command = format!("kubectl get etcdbackups.etcd.etcd.io -n {}", cx.namespace);
     ensure!(
         why.starts_with("orphan: RestoreHeldUp") && why.contains(&command),
         "{why}"
