@@ -182,6 +182,7 @@ async fn namespace(cx: &Ctx) -> Result<()> {
 async fn never_waits(cluster: &Cluster<'_>, seat: u32, kubectl: &str) -> Result<()> {
     cluster.cx.step(format!("kubectl {kubectl}"));
     let (log, _) = tokio::try_join!(last_log(cluster, seat), cluster.cx.kubectl.run_line(kubectl))?;
-    ensure!(log.contains("the pod is terminating") && !log.contains(WAITS), "{log}");
+    // The message differs if the StatefulSet is deleted before the pod, as it can be with its namespace.
+    ensure!(log.contains("PodEnding") && !log.contains(WAITS), "{log}");
     Ok(())
 }
