@@ -42,9 +42,8 @@ const QUOTA: u32 = 200;
 const NEARLY: u32 = 170;
 
 /// Creates three members with the small quota, no early compaction and this defragmentation mode. Their window is hours away.
-async fn create(cluster: &Cluster<'_>, version: &str, mode: &str) -> Result<()> {
+async fn create(cluster: &Cluster<'_>, mode: &str) -> Result<()> {
     let mut manifest = cluster.manifest(3);
-    manifest["spec"]["version"] = json!(version.trim_start_matches('v'));
     manifest["spec"]["etcdOptions"] = json!([format!("--quota-backend-bytes={QUOTA}000000")]);
     manifest["spec"]["earlyCompaction"] = json!("Disabled");
     manifest["spec"]["defragmentation"] = window_in(12);
@@ -56,8 +55,7 @@ async fn create(cluster: &Cluster<'_>, version: &str, mode: &str) -> Result<()> 
 
 async fn full_and_automatic(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
-    // Agents do not defragment early releases of 3.5, such as the pinned one.
-    create(&cluster, &cx.world.versions.resolve("newest-3.6")?, "Automatic").await?;
+    create(&cluster, "Automatic").await?;
     let mut client = cluster.client().await?;
     cx.step("one key is written until etcd refuses");
     while write(&mut client).await.is_ok() {}
@@ -76,7 +74,7 @@ async fn full_and_automatic(cx: &Ctx) -> Result<()> {
 
 async fn full(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
-    create(&cluster, &cx.version, "Manual").await?;
+    create(&cluster, "Manual").await?;
     let mut client = cluster.client().await?;
     cx.step("one key is written again and again");
     for _ in 0..NEARLY {
@@ -114,8 +112,6 @@ const SMALL: i64 = 200;
 async fn defragmentation(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     let mut manifest = cluster.manifest(3);
-    // Agents do not defragment early releases of 3.5, such as the pinned one.
-    manifest["spec"]["version"] = json!(cx.world.versions.number("newest-3.6")?);
     manifest["spec"]["storage"]["size"] = json!("4Gi");
     manifest["spec"]["defragmentation"] = window_in(12);
     cx.kubectl.apply(&manifest).await?;
@@ -127,7 +123,8 @@ async fn defragmentation(cx: &Ctx) -> Result<()> {
     }
     cx.step("1 GB is written, and nine tenths of it are forgotten");
     leave_free_space(&mut cluster.client().await?, VALUES).await?;
-    until("etcd to forget it", secs(60), async || {
+    // etcd reads all values for that, which takes over a minute if they have left the page cache.
+    until("etcd to forget it", secs(180), async || {
         for address in &addresses {
             has_forgotten(address, SMALL).await?;
         }
