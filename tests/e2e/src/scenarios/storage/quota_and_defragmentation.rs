@@ -29,7 +29,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "defragmentation",
-        "databases of 1 GB are left with a tenth of their data: agents wait for the window, defragment one after the other, and no client notices",
+        "databases of 400 MB are left with a tenth of their data: agents wait for the window, defragment one after the other, and no client notices",
         defragmentation
     )
     // Disk load from other scenarios would delay the clients.
@@ -105,8 +105,10 @@ async fn full(cx: &Ctx) -> Result<()> {
     cluster.check_data("before").await
 }
 
-/// The number of 1 MB values that are written, and the megabytes that a database may have in the end.
-const VALUES: usize = 1_000;
+/// The number of 1 MB values that are written. Even a slow machine must copy a tenth of them within 3 s, because the leader
+/// otherwise transfers leadership before its own defragmentation.
+const VALUES: usize = 400;
+/// The megabytes that a database may have in the end.
 const SMALL: i64 = 200;
 
 async fn defragmentation(cx: &Ctx) -> Result<()> {
@@ -121,9 +123,9 @@ async fn defragmentation(cx: &Ctx) -> Result<()> {
     for seat in 0..3 {
         addresses.push(cluster.address(seat).await?);
     }
-    cx.step("1 GB is written, and nine tenths of it are forgotten");
+    cx.step("400 MB are written, and nine tenths of them are forgotten");
     leave_free_space(&mut cluster.client().await?, VALUES).await?;
-    // etcd reads all values for that, which takes over a minute if they have left the page cache.
+    // etcd reads all values for that, which is slow if they have left the page cache.
     until("etcd to forget it", secs(180), async || {
         for address in &addresses {
             has_forgotten(address, SMALL).await?;
