@@ -55,7 +55,7 @@ tests:
         summary: Continuous backups are failing.
         description: >-
           The archiver of 1 EtcdCluster(s) is behind or not running. The condition Archiving has the cause: kubectl describe
-          etcdbackupschedules --all-namespaces
+          etcdbackupschedules.etcd.etcd.io --all-namespaces
         failure_mode: Continuous backup falls behind
         runbook: docs/troubleshooting/failure-modes.md#continuous-backup-falls-behind
 
