@@ -52,9 +52,9 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    /// The number of seeds that run at a time.
+    /// The number of seeds that run at a time. The traffic of one robustness run keeps two cores busy.
     fn jobs(&self) -> usize {
-        if self.robustness { 3 } else { self.seeds.len() }
+        if self.robustness { 1 } else { self.seeds.len() }
     }
 }
 
