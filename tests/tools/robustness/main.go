@@ -70,6 +70,7 @@ func run(input *bufio.Reader) error {
 		operations, events = operations+len(client.KeyValue), events+client.WatchEventCount()
 	}
 	fmt.Printf("%d operations, %d watch events, %d requests in the WALs, %d failures without effect\n", operations, events, len(persisted), dropped)
+	go exitWhenMemoryIsLow()
 	config := validate.Config{ExpectRevisionUnique: requests.ExpectUniqueRevision()}
 	return verdict(validate.ValidateAndReturnVisualize(log, config, reports, persisted, 15*time.Minute))
 }

@@ -69,3 +69,15 @@ func TestAFailedTransactionStaysOnlyIfItsOwnPutIsInTheWALs(t *testing.T) {
 		t.Errorf("these operations are left: %+v", left)
 	}
 }
+
+func TestMemoryIsLowOnlyIfLittleIsAvailable(t *testing.T) {
+	for meminfo, expected := range map[string]bool{
+		"MemTotal:       24681164 kB\nMemFree:          150000 kB\nMemAvailable:     400000 kB\n": true,
+		"MemTotal:       24681164 kB\nMemFree:          150000 kB\nMemAvailable:   20000000 kB\n": false,
+		"": false,
+	} {
+		if isMemoryLow(meminfo) != expected {
+			t.Errorf("expected %v for %q", expected, meminfo)
+		}
+	}
+}
