@@ -74,7 +74,7 @@ test_deploy() {
 
 	stage "a backup, whose Job pulls the third image"
 	kubectl -n deployed apply -f deploy/samples/backup-volume.yaml
-	kubectl -n deployed wait etcdbackup/once --for=jsonpath='{.status.phase}'=Completed --timeout=120s
+	kubectl -n deployed wait etcdbackup.etcd.etcd.io/once --for=jsonpath='{.status.phase}'=Completed --timeout=120s
 	pulled deployed backup
 
 	stage "make undeploy"
