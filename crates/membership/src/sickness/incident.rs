@@ -23,7 +23,7 @@ pub(super) struct Incident {
     disk_hung: bool,
     /// Whether the readings rule out that etcd only needs more CPU or disk time.
     is_blocked: bool,
-    /// How long the others may have shared the trouble, which is until their first proof.
+    /// How long the others may have shared the trouble: from `since` until their first proof after the last progress.
     shared_for: Option<Duration>,
     /// Since when proofs have kept arriving, and the pod has been out of the Service.
     withdrawn_at: Option<Time>,
@@ -58,7 +58,8 @@ impl Incident {
         let was_examined = vitals.is_some_and(|vitals| vitals.process.is_some());
         self.is_blocked = is_cut_off || (was_examined && !may_be_slow);
         if self.proof(signs, FRESHNESS, now).is_some() {
-            self.shared_for.get_or_insert(now.since(self.stuck_since));
+            // Progress does not shorten it: after a partition, TCP delivers the old leader's last messages, which etcd applies.
+            self.shared_for.get_or_insert(now.since(self.since));
         }
         let preceded = |restart: &Time| (*restart..restart.after(TIME_TO_PASS_LOAD)).contains(&self.since);
         let follows_restart = self.is_inherited || signs.other_restarts.iter().any(preceded);

@@ -149,7 +149,7 @@ fn work_that_shows_no_progress_is_an_excuse_for_five_minutes() {
     });
     let deadlocked = restarts(|signs, _| counters(signs).long_work = Some(Work::LoadingSnapshot));
     let spinning = restarts(|signs, _| process(signs).is_active = true);
-    assert_eq!([silent, deadlocked, spinning], [[304_750], [304_750], [302_000]]);
+    assert_eq!([silent, deadlocked, spinning], [[332_750], [332_750], [302_000]]);
 }
 
 #[test]
@@ -256,6 +256,18 @@ fn a_member_gets_time_to_follow_the_others_out_of_a_shared_outage() {
         [back_at(4_000), back_at(20_000), back_at(600_000)],
         [[6_000], [35_000], [630_000]]
     );
+}
+
+#[test]
+fn delayed_messages_of_the_old_leader_do_not_shorten_that_time() {
+    let delivered_at = |delivery: u64| {
+        restarts(|signs, millis| {
+            signs.proof = signs.proof.filter(|_| millis >= 50_000);
+            counters(signs).applied += u64::from(millis >= delivery);
+        })
+    };
+    assert_eq!(delivered_at(45_000), [80_000], "before the others serve");
+    assert_eq!(delivered_at(55_000), [88_000], "after they serve");
 }
 
 #[test]
