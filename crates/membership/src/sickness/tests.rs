@@ -262,8 +262,12 @@ fn a_member_gets_time_to_follow_the_others_out_of_a_shared_outage() {
 fn delayed_messages_of_the_old_leader_do_not_shorten_that_time() {
     let delivered_at = |delivery: u64| {
         restarts(|signs, millis| {
-            signs.proof = signs.proof.filter(|_| millis >= 50_000);
-            counters(signs).applied += u64::from(millis >= delivery);
+            if millis < 50_000 {
+                signs.proof = None;
+            }
+            if millis >= delivery {
+                counters(signs).applied += 1;
+            }
         })
     };
     assert_eq!(delivered_at(45_000), [80_000], "before the others serve");
