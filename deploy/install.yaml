@@ -11230,10 +11230,10 @@ spec:
             fieldRef:
               fieldPath: metadata.namespace
         - name: MUSTER_AGENT_IMAGE
-          value: registry.invalid/muster/agent:0.5.0
+          value: registry.invalid/muster/agent:0.6.0
         - name: MUSTER_BACKUP_IMAGE
-          value: registry.invalid/muster/backup:0.5.0
-        image: registry.invalid/muster/operator:0.5.0
+          value: registry.invalid/muster/backup:0.6.0
+        image: registry.invalid/muster/operator:0.6.0
         livenessProbe:
           failureThreshold: 6
           httpGet:

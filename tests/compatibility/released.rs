@@ -108,11 +108,15 @@ fn assert_accepted(path: &Path, mut object: Value) {
 
 #[test]
 fn released_samples_are_accepted_whole() {
+    // Most releases have the same samples, and validating one takes seconds.
+    let mut seen = BTreeSet::new();
     for directory in paths("samples") {
         for sample in std::fs::read_dir(directory).unwrap() {
             let path = sample.unwrap().path();
             for object in serde_saphyr::from_multiple::<Value>(&read(&path)).unwrap() {
-                assert_accepted(&path, object);
+                if seen.insert(object.to_string()) {
+                    assert_accepted(&path, object);
+                }
             }
         }
     }
