@@ -23,24 +23,18 @@ pub(crate) fn deletable(history: &History, new: &SavedSnapshot, keep: Keep, now:
     deletable
 }
 
-/// The snapshot that a full store gives up next, if the cluster whose `last` good snapshot this is was restored or recovered.
+/// The snapshot that a full store gives up next, if the cluster was restored or recovered. `last` is its last good snapshot or, if it
+/// has none, describes the one that does not fit.
 ///
 /// The schedule's snapshots of earlier clusters then count towards its retention. The newest of each such cluster always stays, and
-/// takes one of the places of `keep.last`.
+/// takes one of the places of `keep.last`. Until the cluster has a snapshot, the one that its pin names stays too.
 pub(crate) fn expendable<'a>(history: &'a History, last: &SavedSnapshot, keep: Keep) -> Option<&'a SavedSnapshot> {
-    let is_own = |entry: &SavedSnapshot| {
-        governs(
-            entry,
-            last.schedule.as_deref(),
-            last.instance.as_deref(),
-            last.cluster_id,
-            last.revision,
-        )
-    };
+    let is_own = |entry: &SavedSnapshot| governs(entry, last);
     let first = history
         .snapshots
         .iter()
-        .find(|entry| entry.cluster_id == last.cluster_id)?;
+        .find(|entry| entry.cluster_id == last.cluster_id)
+        .unwrap_or(last);
     if first.revision < RESTORED {
         return None;
     }
@@ -65,7 +59,10 @@ pub(crate) fn expendable<'a>(history: &'a History, last: &SavedSnapshot, keep: K
         .collect();
     let places = keep.last.map(|places| places.saturating_sub(spared.len()));
     let kept = kept(&times?, Keep { last: places, ..keep });
-    let needed = history.needed_bases();
+    let mut needed = history.needed_bases();
+    if !history.snapshots.contains(last) {
+        needed.extend(last.pin.as_deref());
+    }
     let may_go = |at: usize, entry: &SavedSnapshot| {
         !kept.contains(&at) && entry.key != last.key && !needed.contains(entry.key.as_str())
     };
@@ -76,17 +73,14 @@ pub(crate) fn expendable<'a>(history: &'a History, last: &SavedSnapshot, keep: K
     Some(oldest)
 }
 
-/// Whether `entry` falls under the retention of this schedule, for the etcd cluster `id` at this revision.
-pub(crate) fn governs(
-    entry: &SavedSnapshot,
-    schedule: Option<&str>,
-    instance: Option<&str>,
-    id: HexId,
-    revision: i64,
-) -> bool {
+/// Whether `entry` falls under the retention of `new`'s schedule.
+pub(crate) fn governs(entry: &SavedSnapshot, new: &SavedSnapshot) -> bool {
     // Entries of format version 2 name no instance.
-    let same_instance = entry.instance.is_none() || entry.instance.as_deref() == instance;
-    entry.schedule.as_deref() == schedule && entry.cluster_id == id && same_instance && entry.revision <= revision
+    let same_instance = entry.instance.is_none() || entry.instance == new.instance;
+    entry.schedule == new.schedule
+        && entry.cluster_id == new.cluster_id
+        && same_instance
+        && entry.revision <= new.revision
 }
 
 /// The snapshots that may displace older ones, newest first: a quorum confirmed them, and their clock was not ahead.
@@ -103,18 +97,9 @@ pub(crate) fn confirmed<'a>(oldest_first: &[&'a SavedSnapshot], now: Timestamp) 
 /// of it. Snapshots of another EtcdCluster, and those with writes that `new` lacks: a cluster whose volumes were copied
 /// or rolled back has the same cluster ID as the original.
 fn superfluous(entries: Vec<SavedSnapshot>, new: &SavedSnapshot, keep: Keep) -> Vec<SavedSnapshot> {
-    let ours = |entry: &SavedSnapshot| {
-        governs(
-            entry,
-            new.schedule.as_deref(),
-            new.instance.as_deref(),
-            new.cluster_id,
-            new.revision,
-        )
-    };
     let of_schedule = entries
         .into_iter()
-        .filter(|entry| ours(entry) && entry.taken_at <= new.taken_at);
+        .filter(|entry| governs(entry, new) && entry.taken_at <= new.taken_at);
     let dated = of_schedule.filter_map(|entry| Some((time::parse_lenient(&entry.taken_at)?, entry)));
     let mut dated: Vec<_> = dated.collect();
     dated.sort_by(|(a, one), (b, other)| (b, &other.key).cmp(&(a, &one.key)));
@@ -182,25 +167,35 @@ mod tests {
             ("ab", 1, None),
             ("aaae", 3, None),
             ("aabab", 2, None),
+            // A capital letter is the snapshot that does not fit, of a cluster that was restored from the snapshot 0.
+            ("abbbC", 3, Some(1)),
+            ("abccD", 3, Some(2)),
+            ("aaaB", 2, Some(1)),
+            ("aaaB", 3, None),
+            ("abcD", 1, None),
+            ("abbbE", 3, None),
         ] {
             let entry = |(hour, cluster): (usize, char)| {
+                let cluster = cluster.to_ascii_lowercase();
                 let id = i64::from(cluster.to_digit(16).unwrap());
                 let revision = if "ae".contains(cluster) { id } else { id * RESTORED };
                 let entry = serde_json::json!({
                     "key": hour.to_string(), "takenAt": format!("2027-01-01T0{hour}:00:00Z"), "revision": revision, "schedule": "s",
-                    "clusterID": cluster, "etcdVersion": "3.6.16", "size": 1, "storedSize": 1, "sha256": "",
+                    "clusterID": cluster, "etcdVersion": "3.6.16", "size": 1, "storedSize": 1, "sha256": "", "pin": "0",
                 });
                 serde_json::from_value(entry).unwrap()
             };
-            let history = History {
+            let mut history = History {
                 snapshots: clusters.chars().enumerate().map(entry).collect(),
                 ..History::default()
             };
+            let last = history.snapshots.last().unwrap().clone();
+            history.snapshots.pop_if(|_| clusters.ends_with(char::is_uppercase));
             let keep = Keep {
                 last: Some(limit),
                 ..Keep::default()
             };
-            let found = expendable(&history, history.snapshots.last().unwrap(), keep);
+            let found = expendable(&history, &last, keep);
             assert_eq!(
                 found,
                 expected.map(|hour: usize| &history.snapshots[hour]),

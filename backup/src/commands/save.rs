@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 use async_compression::Level;
 use async_compression::tokio::write::ZstdEncoder;
 use k8s_openapi::jiff::Timestamp;
+use muster_api::Reason;
 use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::values::bytes::{self, Style};
 use muster_api::values::password::password_in;
-use muster_api::{HexId, Reason};
 use tokio_util::sync::CancellationToken;
 
-use crate::catalog::retention;
+use crate::catalog::{History, retention};
 use crate::cli::{Keep, SaveArguments};
 use crate::error::BackupError;
 use crate::etcd::verify::Trial;
@@ -67,10 +67,10 @@ async fn save(
     let mut pruned = vec![];
     let mut snapshot = loop {
         let choice = unless(shutdown, choose(arguments, patience)).await?;
-        let (id, revision) = (choice.source.status.cluster, choice.revision);
+        let upcoming = describe(&choice, arguments, Timestamp::now());
         match take(store, choice, None, arguments, patience, shutdown).await {
             Err(full) if full.reason == Reason::StoreFull => {
-                unless(shutdown, make_room(store, id, revision, arguments, full, &mut pruned)).await?;
+                unless(shutdown, make_room(store, &upcoming, arguments, full, &mut pruned)).await?;
             }
             saved => break saved?,
         }
@@ -99,10 +99,7 @@ pub(crate) async fn take(
 ) -> Result<SavedSnapshot, BackupError> {
     let begin = Instant::now();
     let SourceChoice {
-        source,
-        revision,
-        is_current,
-        ..
+        ref source, revision, ..
     } = choice;
     let trial = arguments.verify.as_deref().map(|folder| Trial::new(folder, revision));
     let trial = trial.transpose()?;
@@ -110,24 +107,15 @@ pub(crate) async fn take(
     tracing::info!("taking snapshot {} from {}", taken.key, source.url);
     let saved = async {
         let (received, stored_size, verified) =
-            transfer(store, &taken.key, &source, trial, arguments, patience, shutdown).await?;
+            transfer(store, &taken.key, source, trial, arguments, patience, shutdown).await?;
         let snapshot = SavedSnapshot {
             key: taken.key.clone(),
-            taken_at: format!("{:.0}", taken.at),
-            revision,
-            cluster_id: source.status.cluster,
-            etcd_version: source.status.version.clone(),
             size: received.size,
             stored_size,
             sha256: received.sha256,
-            encrypted: !arguments.recipients.is_empty(),
             verified,
-            doubtful: !is_current || arguments.doubtful,
-            instance: arguments.instance.clone(),
-            schedule: arguments.schedule.clone(),
-            pin: arguments.pin.clone(),
             seconds: begin.elapsed().as_secs(),
-            pruned: vec![],
+            ..describe(&choice, arguments, taken.at)
         };
         store.write_entry(&snapshot, auth_revision).await?;
         Ok::<_, BackupError>(snapshot)
@@ -145,6 +133,28 @@ pub(crate) async fn take(
         snapshot.stored_size
     );
     Ok(snapshot)
+}
+
+/// What is known of a snapshot before it has a key and data.
+fn describe(choice: &SourceChoice, arguments: &SaveArguments, at: Timestamp) -> SavedSnapshot {
+    SavedSnapshot {
+        key: String::new(),
+        taken_at: format!("{at:.0}"),
+        revision: choice.revision,
+        cluster_id: choice.source.status.cluster,
+        etcd_version: choice.source.status.version.clone(),
+        size: 0,
+        stored_size: 0,
+        sha256: String::new(),
+        encrypted: !arguments.recipients.is_empty(),
+        verified: false,
+        doubtful: !choice.is_current || arguments.doubtful,
+        instance: arguments.instance.clone(),
+        schedule: arguments.schedule.clone(),
+        pin: arguments.pin.clone(),
+        seconds: 0,
+        pruned: vec![],
+    }
 }
 
 /// Chooses the member to take the snapshot from, and compares its data with another member's.
@@ -203,15 +213,14 @@ async fn transfer(
     }
 }
 
-/// Applies retention as the last successful run would have with today's policy, and adds each deleted key to `gone`. The snapshot that
-/// does not exist yet displaces no other. `id` and `revision` are those of the running cluster.
+/// Applies retention as the last successful run would have with today's policy, and adds each deleted key to `gone`. The `upcoming`
+/// snapshot displaces no other.
 ///
 /// # Errors
 /// No snapshot was deleted, so the store is still `full`.
 async fn make_room(
     store: &SnapshotStore,
-    id: HexId,
-    revision: i64,
+    upcoming: &SavedSnapshot,
     arguments: &SaveArguments,
     full: BackupError,
     gone: &mut Vec<String>,
@@ -220,31 +229,14 @@ async fn make_room(
     let Ok(history) = store.outline(&arguments.cluster).await else {
         return Err(full);
     };
-    let (before, now) = (gone.len(), Timestamp::now());
-    let (own, others): (Vec<_>, Vec<_>) = history.snapshots.iter().partition(|it| {
-        retention::governs(
-            it,
-            arguments.schedule.as_deref(),
-            arguments.instance.as_deref(),
-            id,
-            revision,
-        )
-    });
+    let before = gone.len();
+    let (own, others): (Vec<_>, Vec<_>) = history
+        .snapshots
+        .iter()
+        .partition(|entry| retention::governs(entry, upcoming));
     if arguments.keep != Keep::default() {
-        for last in retention::confirmed(&own, now) {
-            if store
-                .data(last)
-                .await
-                .is_ok_and(|data| data.meta.size == last.stored_size)
-            {
-                let mut deletable = retention::deletable(&history, last, arguments.keep, now);
-                if deletable.is_empty() {
-                    deletable.extend(retention::expendable(&history, last, arguments.keep).cloned());
-                }
-                store.delete(&deletable, gone).await;
-                break;
-            }
-        }
+        let surplus = surplus(store, &history, &own, upcoming, arguments.keep).await;
+        store.delete(&surplus, gone).await;
     }
     if gone.len() > before {
         return Ok(());
@@ -265,6 +257,49 @@ async fn make_room(
         ));
     }
     Err(BackupError::new(full.reason, sentences.join(". ")))
+}
+
+/// The snapshots that a full store can spare. `own` are those under the retention of the `upcoming` one. A snapshot is deleted only if
+/// the data of a later one is there.
+async fn surplus(
+    store: &SnapshotStore,
+    history: &History,
+    own: &[&SavedSnapshot],
+    upcoming: &SavedSnapshot,
+    keep: Keep,
+) -> Vec<SavedSnapshot> {
+    let now = Timestamp::now();
+    for last in retention::confirmed(own, now) {
+        if has_data(store, last).await {
+            let mut deletable = retention::deletable(history, last, keep, now);
+            if deletable.is_empty() {
+                deletable.extend(retention::expendable(history, last, keep).cloned());
+            }
+            return deletable;
+        }
+    }
+    // After a second restore, the store is full before the cluster has saved anything.
+    if !upcoming.doubtful
+        && let Some(oldest) = retention::expendable(history, upcoming, keep)
+    {
+        let of_cluster: Vec<_> = history
+            .snapshots
+            .iter()
+            .filter(|entry| entry.cluster_id == oldest.cluster_id)
+            .collect();
+        if let Some(newest) = retention::confirmed(&of_cluster, now).first()
+            && *newest != oldest
+            && has_data(store, newest).await
+        {
+            return vec![oldest.clone()];
+        }
+    }
+    Vec::new()
+}
+
+async fn has_data(store: &SnapshotStore, snapshot: &SavedSnapshot) -> bool {
+    let data = store.data(snapshot).await;
+    data.is_ok_and(|data| data.meta.size == snapshot.stored_size)
 }
 
 /// Applies retention and deletes the leftovers of failed runs, adding each deleted key to `gone` at once. A snapshot

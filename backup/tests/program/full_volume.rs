@@ -102,6 +102,33 @@ async fn a_full_volume_keeps_the_newest_good_snapshot_and_what_others_need() {
 
 #[tokio::test]
 #[ignore = "make long-tests: it mounts a tmpfs"]
+async fn a_second_restore_makes_room_but_keeps_the_newest_of_each_predecessor() {
+    let (world, _holder) = small_world().await;
+    let restored = |cluster: u64| Member {
+        cluster,
+        revision: cluster * 1_000_000_000_000,
+        ..voter()
+    };
+    let first = save(&world, 2, voter(), &[NIGHTLY]).await;
+    let mut second = Vec::new();
+    for writes in 0..3 {
+        second.push(save(&world, restored(6).revision + writes, restored(6), &[NIGHTLY]).await);
+    }
+    fill(&world);
+    let keep_three = [NIGHTLY, "--keep-last=3"];
+    does_not_fit(&world, restored(7), &[NIGHTLY, "--keep-last=3", "--doubtful"]).await;
+    let newest = world.path(&format!("store/{}.db.zst", second[2].key));
+    let aside = world.path("store/aside");
+    std::fs::rename(&newest, &aside).unwrap();
+    does_not_fit(&world, restored(7), &keep_three).await;
+    std::fs::rename(&aside, &newest).unwrap();
+    let new = world.save(&restored(7).start().await, &keep_three).await;
+    assert_eq!(new.pruned, [second[0].key.as_str()]);
+    assert!(has(&world, &first) && has(&world, &second[2]));
+}
+
+#[tokio::test]
+#[ignore = "make long-tests: it mounts a tmpfs"]
 async fn data_whose_entry_does_not_fit_is_not_left_behind() {
     let (world, _holder) = small_world().await;
     let first = save(&world, 4, voter(), &[]).await;
