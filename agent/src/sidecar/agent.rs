@@ -97,7 +97,7 @@ impl Agent {
     pub(super) async fn act(&mut self, decision: &Decision, now: Time) {
         let (executor, member) = (&mut self.executor, &mut self.member);
         executor.update_readiness(member, decision, now);
-        executor.await_snapshot(member, decision).await;
+        executor.await_snapshot(member, decision, &self.reporter).await;
         executor
             .execute(member, decision, &mut self.reporter, &mut self.metrics, now)
             .await;

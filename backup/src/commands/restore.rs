@@ -13,16 +13,17 @@ use hyper::body::Bytes;
 use hyper::{Method, StatusCode};
 use muster_api::Reason;
 use muster_api::protocol::backup_result::BackupResult;
-use muster_api::protocol::snapshot_source::SnapshotSource;
+use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource, UNCHECKED_HEADER};
 use muster_api::protocol::status_report::{SeatPhase, StatusReport};
 
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
+use crate::restore::own_snapshots;
 use crate::restore::payload::Payload;
+use crate::restore::pin::{self, Clearance};
 use crate::restore::rebuild::{Rebuild, Users, Wanted};
 use crate::restore::source::ChosenSnapshot;
 use crate::restore::upload::{Body, Broken, FoundingSeat};
-use crate::restore::{own_snapshots, pin};
 use crate::store::{SnapshotStore, is_own};
 
 /// Interval between requests to the seat.
@@ -55,7 +56,7 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
         wait_for(&seat, patience).await?;
     }
     let snapshot = prepare(&store, arguments, patience).await?;
-    pin::check(&store, arguments, &snapshot.source(), patience).await?;
+    let clearance = pin::check(&store, arguments, &snapshot.source(), patience).await?;
     let result = match &snapshot {
         Payload::Stored(ChosenSnapshot::Own(saved, _)) => BackupResult::HandedIn((**saved).clone()),
         Payload::Stored(ChosenSnapshot::Foreign { .. }) => BackupResult::Imported(snapshot.source()),
@@ -67,10 +68,15 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
         highest_stored_revision: highest_stored_revision(&store, &key).await,
         ..snapshot.source()
     };
+    let mut headers = vec![(SOURCE_HEADER, source.to_header())];
+    if clearance == Clearance::Unchecked {
+        headers.push((UNCHECKED_HEADER, "true".to_owned()));
+    }
+    headers.extend(snapshot.size().map(|size| ("content-length", size.to_string())));
     let mut left = MORE_ATTEMPTS;
     loop {
         wait_for(&seat, patience).await?;
-        match upload(&seat, &store, &snapshot, &source, arguments, patience).await {
+        match upload(&seat, &store, &snapshot, &headers, arguments, patience).await {
             Ok(()) => {
                 tracing::info!("the agent has accepted snapshot {key}");
                 return Ok(result);
@@ -192,7 +198,7 @@ async fn upload(
     seat: &FoundingSeat,
     store: &SnapshotStore,
     snapshot: &Payload,
-    source: &SnapshotSource,
+    headers: &[(&str, String)],
     arguments: &RestoreArguments,
     patience: Duration,
 ) -> Result<(), UploadError> {
@@ -201,7 +207,7 @@ async fn upload(
     let mut connection = seat.connect().await.map_err(broken)?;
     let (mut parts, body) = Channel::<Bytes, Broken>::new(1);
     let body: Body = body.boxed();
-    let mut answer = std::pin::pin!(connection.ask(Method::PUT, Some((snapshot, source)), body));
+    let mut answer = std::pin::pin!(connection.ask(Method::PUT, headers, body));
     // The closure owns the sender, because a body of unknown length ends when the sender is dropped.
     let feed = snapshot.pass_on(store, arguments.store.settings.as_deref(), async move |part| {
         let sent = tokio::time::timeout(patience, parts.send_data(part)).await;

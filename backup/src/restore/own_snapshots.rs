@@ -21,6 +21,13 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of snapshots in a list. An entry has far less than 2 KiB.
 const MOST_LISTED: usize = LONGEST_OWN_SNAPSHOTS / 2048;
 
+/// The snapshots that were found under a cluster's name.
+pub(super) struct OwnSnapshots {
+    pub(super) catalog: Catalog,
+    /// Whether the store to which the cluster saves could be listed.
+    pub(super) is_complete: bool,
+}
+
 /// The snapshots of the cluster `own`, as far as they can be listed. `store` has the source.
 ///
 /// # Errors
@@ -30,7 +37,8 @@ pub(super) async fn read(
     arguments: &RestoreArguments,
     own: &str,
     patience: Duration,
-) -> Result<Catalog, BackupError> {
+) -> Result<OwnSnapshots, BackupError> {
+    let mut is_complete = true;
     let mut catalog = match store.snapshot_catalog(own).await {
         // These credentials have found the source, and may be limited to it.
         Err(error) if error.reason == Reason::StoreRefused => {
@@ -38,6 +46,7 @@ pub(super) async fn read(
                 "cannot check {} for later snapshots of {own}: {error}",
                 arguments.store.url
             );
+            is_complete = arguments.pinned.own_store.is_some() || arguments.pinned.own_listed;
             Catalog {
                 cluster: own.to_owned(),
                 ..Catalog::default()
@@ -61,13 +70,16 @@ pub(super) async fn read(
     };
     match timeout(patience, attempts).await {
         Ok(snapshots) => catalog.snapshots.extend(snapshots),
-        Err(_) => tracing::warn!(
-            "restoring the named source without checking the store of {own} for later snapshots: {cause}"
-        ),
+        Err(_) => {
+            tracing::warn!(
+                "restoring the named source without checking the store of {own} for later snapshots: {cause}"
+            );
+            is_complete = false;
+        }
     }
     catalog.snapshots.sort_by(|one, other| one.key.cmp(&other.key));
     catalog.snapshots.dedup();
-    Ok(catalog)
+    Ok(OwnSnapshots { catalog, is_complete })
 }
 
 async fn in_second_store(

@@ -12,10 +12,19 @@ use muster_api::protocol::names::RESTORE_INSTEAD_OF;
 use muster_api::protocol::snapshot_source::{INSTEAD_OF_ANY, SnapshotSource};
 use muster_api::values::time;
 
-use super::own_snapshots;
+use super::own_snapshots::{self, OwnSnapshots};
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
 use crate::store::{SnapshotStore, is_own};
+
+/// On what grounds a source is restored.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Clearance {
+    /// Nothing speaks against it, or the user has confirmed it.
+    Clear,
+    /// The cluster's own store may have later snapshots, but could not be listed.
+    Unchecked,
+}
 
 /// Compares `source`, which is in `store`, with the backups under the new cluster's own name.
 ///
@@ -26,20 +35,25 @@ pub(crate) async fn check(
     arguments: &RestoreArguments,
     source: &SnapshotSource,
     patience: Duration,
-) -> Result<(), BackupError> {
+) -> Result<Clearance, BackupError> {
     let pinned = &arguments.pinned;
     let (Some(pin), Some(own)) = (&pinned.pin, &pinned.own_name) else {
-        return Ok(());
+        return Ok(Clearance::Clear);
     };
     if pinned.instead_of.as_deref() == Some(INSTEAD_OF_ANY) {
-        return Ok(());
+        return Ok(Clearance::Clear);
     }
-    let catalog = own_snapshots::read(store, arguments, own, patience).await?;
+    let OwnSnapshots { catalog, is_complete } = own_snapshots::read(store, arguments, own, patience).await?;
+    let clearance = if is_complete {
+        Clearance::Clear
+    } else {
+        Clearance::Unchecked
+    };
     let Some(last) = catalog.passed_over(pin, source, Timestamp::now()) else {
-        return Ok(());
+        return Ok(clearance);
     };
     if pinned.instead_of.as_ref() == Some(&last.key) {
-        return Ok(());
+        return Ok(clearance);
     }
     let key = source.key.as_deref().unwrap_or_default();
     if is_own(key)
@@ -51,7 +65,7 @@ pub(crate) async fn check(
             "the source has changed since it was last restored, and is later than {}",
             last.key
         );
-        return Ok(());
+        return Ok(clearance);
     }
     // Only the etcd chart's Job has to end by itself.
     let is_of_chart = arguments.unless_voter.is_some();

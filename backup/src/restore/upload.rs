@@ -7,9 +7,9 @@ use std::time::Duration;
 use http_body_util::combinators::BoxBody;
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::Bytes;
-use hyper::header::{CONTENT_LENGTH, HOST};
+use hyper::header::HOST;
 use hyper::{Method, Request, StatusCode};
-use muster_api::protocol::snapshot_source::{LONGEST_OWN_SNAPSHOTS, SOURCE_HEADER, SnapshotSource};
+use muster_api::protocol::snapshot_source::LONGEST_OWN_SNAPSHOTS;
 use muster_http::client::Connection;
 use muster_http::credentials::client_config;
 use rustls::pki_types::ServerName;
@@ -19,7 +19,6 @@ use url::Url;
 
 use crate::cli::CertificateArguments;
 use crate::error::BackupError;
-use crate::restore::payload::Payload;
 
 /// Timeout for connecting.
 const CONNECT: Duration = Duration::from_secs(10);
@@ -92,7 +91,7 @@ impl FoundingSeat {
         patience: Duration,
     ) -> Result<(StatusCode, String), Broken> {
         let body = Full::from(body).map_err(|never| match never {}).boxed();
-        let asked = async { self.connect().await?.ask(method, None, body).await };
+        let asked = async { self.connect().await?.ask(method, &[], body).await };
         let asked = tokio::time::timeout(patience, asked).await;
         asked.unwrap_or_else(|_| Err(Broken(format!("timed out after {} s", patience.as_secs()))))
     }
@@ -124,25 +123,22 @@ impl FoundingSeat {
 }
 
 impl SeatConnection {
-    /// Sends a request whose body is `snapshot`, if it has one. Returns the response's status code and message.
+    /// Sends a request. Returns the response's status code and message.
     ///
     /// # Errors
     /// There is no response.
     pub(crate) async fn ask(
         &mut self,
         method: Method,
-        snapshot: Option<(&Payload, &SnapshotSource)>,
+        headers: &[(&str, String)],
         body: Body,
     ) -> Result<(StatusCode, String), Broken> {
         let mut request = Request::builder()
             .method(method)
             .uri(&self.path)
             .header(HOST, &self.host);
-        if let Some((_, source)) = snapshot {
-            request = request.header(SOURCE_HEADER, source.to_header());
-        }
-        if let Some(length) = snapshot.and_then(|(snapshot, _)| snapshot.size()) {
-            request = request.header(CONTENT_LENGTH, length);
+        for (name, value) in headers {
+            request = request.header(*name, value);
         }
         let request = request.body(body).map_err(broken)?;
         let response = self.connection.request(request, LONGEST).await.map_err(broken)?;

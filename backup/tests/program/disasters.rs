@@ -175,6 +175,7 @@ async fn a_pin_that_was_restored_before_needs_a_confirmation_that_names_the_newe
         .await
         .unwrap();
     assert_eq!(seat.talk.lock().unwrap().whole.len(), 3);
+    assert!(!seat.talk.lock().unwrap().is_unchecked);
 }
 
 #[tokio::test]
@@ -196,6 +197,7 @@ async fn a_second_store_that_is_out_of_reach_only_delays_a_restore() {
     ];
     world.run(&restore).await.unwrap();
     assert_eq!(seat.talk.lock().unwrap().whole.len(), 1);
+    assert!(seat.talk.lock().unwrap().is_unchecked);
 }
 
 #[tokio::test]

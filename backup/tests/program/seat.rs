@@ -9,7 +9,7 @@ use hyper::header::CONTENT_LENGTH;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response};
 use hyper_util::rt::TokioIo;
-use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource};
+use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource, UNCHECKED_HEADER};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
@@ -30,6 +30,8 @@ pub(crate) struct Talk {
     pub(crate) broken: usize,
     /// The description of the last snapshot.
     pub(crate) source: SnapshotSource,
+    /// Whether its sender could not compare it with the cluster's own store.
+    pub(crate) is_unchecked: bool,
 }
 
 /// A running seat.
@@ -87,6 +89,7 @@ async fn answer(request: Request<Incoming>, talk: &Mutex<Talk>) -> Result<Respon
         let announced = request.headers().get(CONTENT_LENGTH);
         let announced: Option<usize> = announced.map(|length| length.to_str().unwrap().parse().unwrap());
         talk.lock().unwrap().source = serde_json::from_slice(request.headers()[SOURCE_HEADER].as_bytes()).unwrap();
+        talk.lock().unwrap().is_unchecked = request.headers().contains_key(UNCHECKED_HEADER);
         let next = talk.lock().unwrap().takes.pop_front().unwrap_or((200, "has it"));
         if next.0 == 0 {
             return Err("cut");

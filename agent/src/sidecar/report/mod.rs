@@ -364,6 +364,11 @@ impl Reporter {
         }
     }
 
+    /// Sends an Event that happens only once.
+    pub(crate) fn send(&self, event: SeatEvent) {
+        self.events.send(event);
+    }
+
     /// The voters at the last poll, if none of them is new.
     fn settled_voters(&self, member: &LocalMember) -> Vec<HexId> {
         let (now, since) = (self.ctx.now(), member.observed.voters_since);
