@@ -163,7 +163,10 @@ spec:
             - name: MUSTER_BACKUP_IMAGE
               value: {{ include "muster.backupImage" . | quote }}
             - name: MUSTER_NAMESPACES
-              value: {{ join "," .Values.watchNamespaces | quote }}
+              {{- /* The API server stores no empty value, which GitOps tools would report as a difference. */}}
+              {{- with .Values.watchNamespaces }}
+              value: {{ join "," . | quote }}
+              {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

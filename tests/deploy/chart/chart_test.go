@@ -62,19 +62,35 @@ func contains(t *testing.T, text, part string) {
 
 func TestTheDefaultsRenderThePlainManifests(t *testing.T) {
 	expected := manifests(t, "crd.yaml", "policy.yaml", "operator.yaml")
-	// The chart adds two things: an annotation that keeps the CRDs, and an empty list of namespaces, which means all.
+	// The chart adds two things: annotations that keep the CRDs, and an empty list of namespaces, which means all.
 	for _, object := range expected {
 		if object["kind"] == "CustomResourceDefinition" {
-			object["metadata"].(tree)["annotations"] = tree{"helm.sh/resource-policy": "keep"}
+			object["metadata"].(tree)["annotations"] = tree{
+				"helm.sh/resource-policy":            "keep",
+				"argocd.argoproj.io/sync-options":    "Prune=false,Delete=false",
+				"argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+				"kustomize.toolkit.fluxcd.io/prune":  "disabled",
+			}
 		}
 	}
 	operator := get(expected[deployment], pod+"containers").([]any)[0].(tree)
-	operator["env"] = append(operator["env"].([]any), tree{"name": "MUSTER_NAMESPACES", "value": ""})
+	operator["env"] = append(operator["env"].([]any), tree{"name": "MUSTER_NAMESPACES"})
 
 	found, notes := render(t, newer, nil)
 	equalObjects(t, found, expected)
 	contains(t, notes, "The operator manages the EtcdClusters in all namespaces.")
 	contains(t, notes, "The etcd clusters keep running")
+}
+
+// A client-side apply, which is Argo CD's default, stores the whole object in an annotation. All of them may have 256 KiB.
+func TestEachCRDFitsAClientSideApply(t *testing.T) {
+	const limit, toolsAnnotations = 256 << 10, 2 << 10
+	found, _ := render(t, newer, nil)
+	for name, object := range found {
+		if size := len(asJSON(object)); size > limit-toolsAnnotations {
+			t.Errorf("%s has %d bytes", name, size)
+		}
+	}
 }
 
 func TestOlderVersionsOfKubernetesGetNoPolicies(t *testing.T) {
