@@ -173,6 +173,8 @@ impl Target<'_> {
         let name = read.name_any();
         let patch = json!({
             "metadata": { "resourceVersion": read.resource_version(), "managedFields": owners },
+            // No manager owns a partition that the API server has defaulted, so no apply removes it, and it forbids OnDelete.
+            "spec": { "updateStrategy": { "type": "OnDelete", "rollingUpdate": null } },
         });
         let sets: Api<Lenient<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
         let what = format!("take ownership of the fields of StatefulSet {name}");
