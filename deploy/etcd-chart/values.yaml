@@ -115,12 +115,12 @@ persistence:
   annotations: {}
 
 volumePermissions:
-  # Changes the owner of the volume in an init container, for storage that ignores fsGroup.
+  # Changes the owner of the members' volumes and of the snapshots' PVC in an init container, for storage that ignores fsGroup.
   enabled: false
   # Resources of that container.
   resources: {}
   image:
-    # Registry of an image with chown.
+    # Registry of an image with sh and chown.
     registry: docker.io
     # Repository of that image.
     repository: library/busybox
@@ -148,13 +148,13 @@ nodeSelector: {}
 # Tolerations of all pods.
 tolerations: []
 
-# PriorityClass of the etcd pods.
+# PriorityClass of all pods.
 priorityClassName: ""
 
 # Scheduler of the etcd pods.
 schedulerName: ""
 
-# RuntimeClass of the etcd pods.
+# RuntimeClass of all pods.
 runtimeClassName: ""
 
 # Entries for /etc/hosts.

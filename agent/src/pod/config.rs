@@ -125,9 +125,14 @@ impl Config {
     /// # Errors
     /// The pod's name is not one of this cluster's.
     pub(crate) fn seat(&self) -> anyhow::Result<u32> {
-        self.names()
-            .seat_of_pod(&self.pod)
-            .ok_or_else(|| anyhow::anyhow!("POD_NAME {} is not a pod of MUSTER_CLUSTER {}", self.pod, self.cluster))
+        self.names().seat_of_pod(&self.pod).ok_or_else(|| {
+            anyhow::anyhow!(
+                "POD_NAME {} is not a pod of MUSTER_CLUSTER {}. The StatefulSet cannot be renamed, as by Kustomize's namePrefix: \
+                 set the etcd chart's fullnameOverride instead",
+                self.pod,
+                self.cluster
+            )
+        })
     }
 
     /// The additional etcd flags.

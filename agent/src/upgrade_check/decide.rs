@@ -79,8 +79,11 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
 
 /// The pods to delete for a change that [`decide`] has allowed. `None` if Kubernetes can roll it out, or if deleting
 /// them would lose data.
+///
+/// It is also `None` if the StatefulSet already has the new template. Applied as plain YAML, the check runs after the change,
+/// and nothing would create the StatefulSet again.
 pub(super) fn pods_to_restart(names: &Names, found: &Found, change: &Change) -> Option<Vec<Permit<Pod>>> {
-    if change.ephemeral || !found.is_stuck(change) {
+    if change.ephemeral || !found.rolls(change) || !found.is_stuck(change) {
         return None;
     }
     let copies = found.copies(names, change.ephemeral, 0..0);
@@ -237,9 +240,8 @@ impl Found {
         // No check runs when the rollout resumes.
         let may_end = |seat: u32| self.check_gate(names, change, Act::EndPod(seat), 0..0).is_ok();
         let is_safe = Votes::of(self).down == 0 && (0..self.replicas()).all(may_end);
-        let cause = format!(
-            "the change would reach no running pod, because the StatefulSet's rollout is paused by partition {partition}"
-        );
+        let cause =
+            "the change would reach no running pod, because a partition or OnDelete pauses the StatefulSet's rollout";
         Err(Risky.because(cause).with(is_safe.then_some(Cure::ResumeRollout)))
     }
 

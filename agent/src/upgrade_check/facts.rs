@@ -67,7 +67,7 @@ pub(super) struct Found {
 pub(super) enum Lockout {
     /// They would lack the password in another chart's Secret.
     LosesSecret,
-    /// Their Secret or its key does not exist.
+    /// Their password is empty, or it does not exist yet and the present agents would not read it in time.
     NoPassword,
     /// etcd rejects their password, and the previous one too.
     Rejected,
@@ -79,9 +79,12 @@ pub(super) struct FoundSet {
     pub(super) replicas: u32,
     /// Whether an EtcdCluster owns it.
     pub(super) is_operated: bool,
-    /// Whether another field manager has changed the pod spec or set `OnDelete`. Helm would revert that, even if the digest is the same.
+    /// Whether it has a manual change that Helm may revert, which would replace the pods even if the digest is the same.
     pub(super) is_edited: bool,
     pub(super) uid: String,
+    /// The name of its Helm release. `None` if another tool applies the chart.
+    pub(super) release: Option<String>,
+    /// The lowest seat that a rollout replaces. With `OnDelete` it is above every seat.
     pub(super) partition: u32,
     /// The digests that the last release wrote.
     pub(super) template: Option<String>,

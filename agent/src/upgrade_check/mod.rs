@@ -2,7 +2,8 @@
 //!
 //! Without the operator, Kubernetes replaces the pods. It starts with the highest one even while another is down, and ignores the
 //! PodDisruptionBudget. `read` and `password` gather the facts, and the pure `decide` judges them. If a release is to cure an
-//! outage, `restart` deletes the pods that would keep it from taking effect.
+//! outage, `restart` deletes the pods that would keep it from taking effect. `own_secret` decides whether Helm keeps
+//! the Secret of an earlier revision.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -21,6 +22,7 @@ use crate::net::request_counts::RequestCounts;
 
 mod decide;
 mod facts;
+mod own_secret;
 mod password;
 mod read;
 mod refusal;
@@ -97,11 +99,18 @@ impl UpgradeCheck {
                             "No member of {names} serves. Deleting its StatefulSet and pods, which the release creates again."
                         );
                         restart::clear(&client, &names, found.set.as_ref().map(|set| &*set.uid), &permits).await?;
+                    } else if found.is_stuck(&self.change) {
+                        tracing::warn!(
+                            "No member of {names} serves. If its pods still fail after this change, delete them."
+                        );
                     } else if found.partition() > 0 {
                         let resume = Step::Partition(0).command(site).unwrap_or_default();
                         tracing::warn!("The rollout is paused. Once all pods are ready, resume it with `{resume}`.");
                     }
-                    self.credentials.keep_own_secret(&client, &names).await?;
+                    self.credentials.warn_if_missing();
+                    if self.credentials.existing_secret.is_some() {
+                        own_secret::settle(&client, &names, self.credentials.keep_secret, &found).await?;
+                    }
                     tracing::info!("etcd cluster {names} can take the change.");
                     return Ok(ExitCode::SUCCESS);
                 }

@@ -9,14 +9,14 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use clap::Args;
 use k8s_openapi::api::core::v1::Secret;
-use kube::api::{DynamicObject, Patch, PatchParams};
-use kube::{Client, ResourceExt as _};
+use kube::Client;
+use kube::api::DynamicObject;
 use muster_api::Names;
 use muster_api::protocol::names::CLIENT_PORT;
 use muster_api::values::password::password_in;
-use serde_json::json;
 
 use super::facts::{Change, Found, Lockout};
+use super::own_secret::helm_may_delete;
 use super::read::api;
 use crate::etcd::Etcd;
 use crate::etcd::authentication::Login;
@@ -25,7 +25,6 @@ use crate::pod::root_password::{PREVIOUS, VARIABLE, read_password};
 
 /// The key in the Secret of Bitnami's chart, which has the StatefulSet's name.
 const BITNAMI_KEY: &str = "etcd-root-password";
-const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
 
 /// The credentials of the new pods.
 #[derive(Debug, Default, Args)]
@@ -69,28 +68,19 @@ impl Credentials {
         }
     }
 
-    /// Keeps Helm from deleting the Secret that the chart has written, once the values name it as an existing one. Charts before
-    /// 0.5.0 did not mark it. If the Secret is a parent chart's, an uninstall still deletes it.
-    ///
-    /// # Errors
-    /// A request to the API server failed.
-    pub(super) async fn keep_own_secret(&self, client: &Client, names: &Names) -> kube::Result<()> {
-        let name = names.stateful_set();
-        if !self.keep_secret {
-            return Ok(());
-        }
-        let secrets = api::<Secret>(client);
-        if secrets
-            .get_opt(name)
-            .await?
-            .is_some_and(|secret| helm_may_delete(&secret))
+    /// Whether the password's Secret or its key does not exist. The release may be about to create it.
+    fn is_missing(&self) -> bool {
+        self.password_file.as_ref().is_some_and(|file| !file.exists())
+    }
+
+    pub(super) fn warn_if_missing(&self) {
+        if let Some(secret) = &self.existing_secret
+            && self.is_missing()
         {
-            let mark = json!({ "metadata": { "annotations": { RESOURCE_POLICY: "keep" } } });
-            secrets
-                .patch(name, &PatchParams::default(), &Patch::Merge(mark))
-                .await?;
+            tracing::warn!(
+                "Secret {secret} does not exist, or lacks the password's key. Unless this release creates it, new pods cannot start."
+            );
         }
-        Ok(())
     }
 
     /// The password, and the previous one if there is any.
@@ -115,11 +105,11 @@ impl Credentials {
     }
 
     /// Asks the members that serve, until one responds. A NetworkPolicy that shuts the check out must not block every upgrade.
-    async fn log_in(&self, found: &Found) -> Option<Lockout> {
+    pub(super) async fn log_in(&self, found: &Found) -> Option<Lockout> {
         let (etcd, passwords) = (Etcd::new(self.certificates.clone()), self.passwords());
         if passwords.is_empty() {
-            // The release may be about to create the Secret.
-            return (!found.agents_read_secret()).then_some(Lockout::NoPassword);
+            let may_arrive = self.is_missing() && found.agents_read_secret();
+            return (!may_arrive).then_some(Lockout::NoPassword);
         }
         'members: for address in found.serving().filter_map(|pod| pod.address) {
             let url = format!(
@@ -141,17 +131,4 @@ impl Credentials {
         }
         None
     }
-}
-
-/// Whether Helm deletes the Secret once a release no longer has it.
-fn helm_may_delete(secret: &DynamicObject) -> bool {
-    let is_of_helm = secret
-        .labels()
-        .get("app.kubernetes.io/managed-by")
-        .is_some_and(|manager| manager == "Helm");
-    is_of_helm
-        && secret
-            .annotations()
-            .get(RESOURCE_POLICY)
-            .is_none_or(|policy| policy != "keep")
 }

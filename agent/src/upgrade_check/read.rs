@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{ApiResource, DynamicObject};
 use kube::{Api, Client, Resource, ResourceExt};
@@ -18,7 +19,7 @@ use muster_api::gate::{PodFacts, PvcFacts};
 use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::names::{AGENT_PORT, CLAIM_TEMPLATE, CLUSTER_LABEL, PASSWORD_VOLUME};
 use muster_api::protocol::status_report::StatusReport;
-use muster_api::protocol::workload::{CHART_STORAGE, CHART_TEMPLATE};
+use muster_api::protocol::workload::{CHART_STORAGE, CHART_TEMPLATE, CHART_VERSION};
 use muster_api::values::version::Version;
 use serde_json::Value;
 
@@ -29,6 +30,8 @@ use crate::net::http_get::http_get;
 /// The time after which the kubelet, too, considers a crash loop over.
 const CRASH_LOOP_WINDOW: Duration = Duration::from_secs(600);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
+/// The annotation with the name of the Helm release that has written an object.
+pub(super) const RELEASE_NAME: &str = "meta.helm.sh/release-name";
 
 /// # Errors
 /// A request to the API server failed, or the birth record is damaged.
@@ -74,18 +77,26 @@ pub(super) fn api<K: Resource<DynamicType = ()>>(client: &Client) -> Api<Dynamic
     Api::default_namespaced_with(client.clone(), &ApiResource::erase::<K>(&()))
 }
 
-fn of_set(set: &DynamicObject) -> FoundSet {
+pub(super) fn of_set(set: &DynamicObject) -> FoundSet {
     let revision = |field: &str| set.data["status"][field].as_str().map(str::to_owned);
     let replicas = set.data["spec"]["replicas"].as_u64().and_then(|it| it.try_into().ok());
     let strategy = &set.data["spec"]["updateStrategy"];
     let partition = strategy["rollingUpdate"]["partition"].as_u64();
     let is_on_delete = strategy["type"] == "OnDelete";
+    // Charts before 0.6.0 declare the strategy, so the upgrade from one of them resets it.
+    let stays_on_delete = is_on_delete && set.annotations().contains_key(CHART_VERSION);
+    let partition = if stays_on_delete {
+        MAX_SIZE.cast_unsigned()
+    } else {
+        partition.and_then(|it| it.try_into().ok()).unwrap_or(0)
+    };
     FoundSet {
         replicas: replicas.unwrap_or(1),
         is_operated: set.owner_references().iter().any(is_etcd_cluster),
-        is_edited: is_on_delete || is_edited(set),
-        partition: partition.and_then(|it| it.try_into().ok()).unwrap_or(0),
+        is_edited: (is_on_delete && !stays_on_delete) || is_edited(set),
+        partition,
         uid: set.uid().unwrap_or_default(),
+        release: set.annotations().get(RELEASE_NAME).cloned(),
         template: set.annotations().get(CHART_TEMPLATE).cloned(),
         storage: set.annotations().get(CHART_STORAGE).cloned(),
         pvc_spec: set.data["spec"]["volumeClaimTemplates"][0]
@@ -97,17 +108,23 @@ fn of_set(set: &DynamicObject) -> FoundSet {
     }
 }
 
-/// Whether a part of the pods' spec has another field manager than the template's digest.
-pub(super) fn is_edited(set: &DynamicObject) -> bool {
-    let entries = set.managed_fields().iter();
-    let mut owned = entries.filter_map(|entry| Some((&entry.manager, &entry.fields_v1.as_ref()?.0)));
-    let digest = format!("f:{CHART_TEMPLATE}");
-    let installers: Vec<_> = (owned.clone())
-        .filter(|(_, fields)| fields["f:metadata"]["f:annotations"][&digest].is_object())
-        .map(|(manager, _)| manager)
-        .collect();
-    owned
-        .any(|(manager, fields)| fields["f:spec"]["f:template"]["f:spec"].is_object() && !installers.contains(&manager))
+/// Whether another field manager than that of the template's digest has changed the pods' spec since the last release.
+///
+/// What is left of an earlier change, the last release has not reverted, and so the next one will not either. An installer also
+/// leaves such fields behind when it gets a new name, as Terraform's Helm provider does with each version.
+fn is_edited(set: &DynamicObject) -> bool {
+    let owners = |path: &str| -> Vec<&ManagedFieldsEntry> {
+        let owns = |entry: &&ManagedFieldsEntry| entry.fields_v1.iter().any(|fields| fields.0.pointer(path).is_some());
+        set.managed_fields().iter().filter(owns).collect()
+    };
+    let digest = CHART_TEMPLATE.replace('/', "~1");
+    let installers = owners(&format!("/f:metadata/f:annotations/f:{digest}"));
+    let released_at = installers.iter().filter_map(|entry| entry.time.as_ref()).max();
+    owners("/f:spec/f:template/f:spec").iter().any(|entry| {
+        let is_installer = installers.iter().any(|installer| installer.manager == entry.manager);
+        let is_earlier = entry.time.is_some() && entry.time.as_ref() < released_at;
+        !is_installer && !is_earlier
+    })
 }
 
 async fn of_pod(pod: &DynamicObject) -> FoundPod {

@@ -53,9 +53,9 @@ impl Lockout {
                 ))
                 .with(Some(Cure::KeepPassword(names.to_string()))),
             Self::NoPassword => Risky.because(
-                "the Secret in auth.rbac.existingSecret does not exist yet, or has no root password under its key. Create it \
-                 before the upgrade that names it. If the password is a new one, add the present one under the same key \
-                 followed by -previous",
+                "the Secret in auth.rbac.existingSecret has an empty root password under its key, or none yet. Put the password \
+                 there before the upgrade that names it. If the password is a new one, add the present one under the same \
+                 key followed by -previous",
             ),
             Self::Rejected => Risky.because(
                 "etcd rejects the root password of the new pods, which need the present one to change it. Add that to the \

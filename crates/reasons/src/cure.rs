@@ -129,7 +129,7 @@ pub enum Cure {
     ScaleLater(u32),
     /// Scale up to this many replicas, and make the other changes afterwards.
     ScaleFirst(u32),
-    /// Remove a partition that is left over.
+    /// End a pause that is left over.
     ResumeRollout,
     /// Make the other changes with the present PVC template, and change that afterwards.
     VolumesLater,
@@ -295,7 +295,7 @@ impl Cure {
                 first,
                 leaving,
             } => {
-                // Helm would revert OnDelete, but leaves a partition alone.
+                // The upgrade from a chart before 0.6.0 would revert OnDelete, but leaves a partition alone.
                 let mut steps = vec![Step::Partition(*replicas), Step::Apply];
                 if !leaving.is_empty() {
                     steps.push(Step::AwaitGone(leaving.clone()));
@@ -369,7 +369,7 @@ impl Step {
         };
         let arguments = match self {
             Self::Apply => return None,
-            // A leftover field would keep the operator from switching to OnDelete after a handover.
+            // A leftover field would keep an operator before 0.6.0 from switching to OnDelete after a handover.
             Self::Partition(0) => strategy("RollingUpdate", "null"),
             Self::Partition(from) => strategy("RollingUpdate", &format!(r#"{{"partition":{from}}}"#)),
             Self::OnDelete => strategy("OnDelete", "null"),
@@ -377,7 +377,8 @@ impl Step {
             Self::DeleteStatefulSet => format!("delete statefulset {name} --cascade=foreground"),
             Self::DeleteBirthRecord => format!("delete configmap {name}-birth"),
             Self::KeepSecret => format!(
-                "annotate secret {name} --overwrite helm.sh/resource-policy=keep argocd.argoproj.io/sync-options=Prune=false"
+                "annotate secret {name} --overwrite helm.sh/resource-policy=keep argocd.argoproj.io/sync-options=Prune=false \
+                 argocd.argoproj.io/compare-options=IgnoreExtraneous"
             ),
             Self::DeletePods(seats) => format!("delete pod {} --ignore-not-found", list("", seats)),
             Self::DeletePvcs(seats) => format!("delete pvc {}", list("data-", seats)),

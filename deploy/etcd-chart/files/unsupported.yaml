@@ -142,6 +142,9 @@ warned:
   - values: [preUpgradeJob]
     when: preUpgradeJob.enabled
     instead: The check before an upgrade has the members' security context, nodeSelector and tolerations. See upgradeCheck.
+  - values: [preUpgradeJob.enabled]
+    only: true
+    instead: The check before an upgrade still runs. To apply the output of helm template, render it with --no-hooks.
   - values: [nodeAffinityPreset.key, nodeAffinityPreset.values]
     unless: affinity
     instead: Write the rule in affinity.

@@ -20,7 +20,7 @@ and the store as a url or as a claim with a subPath. A restore adds environment 
 {{- end }}
 {{- if ne $root.Values.tls.mode "Disabled" }}
 {{- $_ := set $secrets "certificates" (include "muster-etcd.secretName" (list $root "agent")) }}
-{{- $arguments = concat $arguments (list "--certificates=/etc/muster/certificates" (printf "--server-name=%s.%s.svc" $name $root.Release.Namespace)) }}
+{{- $arguments = concat $arguments (list "--certificates=/etc/muster/certificates" (printf "--server-name=%s.$(POD_NAMESPACE).svc" $name)) }}
 {{- else if eq .command "save" }}
 {{- with include "muster-etcd.password" $root | fromJson }}
 {{- $_ := set $secrets "root" .name }}
@@ -37,12 +37,21 @@ metadata:
   annotations: {{ include "muster-etcd.entries" (list $root $root.Values.commonAnnotations $meshAnnotations $job.podAnnotations) }}
 spec:
   {{- toYaml $pod | nindent 2 }}
-  automountServiceAccountToken: false
+  {{- /* Only the cluster's own store changes its owner. Another cluster may be saving to any other. */}}
+  {{- $isOwnClaim := and $values.enabled .store.claim (eq (tpl .store.claim $root) (tpl ($values.pvc.existingClaim | default "") $root)) }}
+  {{- if and $root.Values.volumePermissions.enabled $isOwnClaim }}
+  {{- $permissions := include "muster-etcd.volumePermissions" $root | fromYaml }}
+  {{- /* A share may refuse chown although everyone can write to it. */}}
+  {{- $_ := set $permissions "command" (list "sh" "-c" (print (join " " $permissions.command) " || true")) }}
+  {{- $_ := set $permissions "volumeMounts" (list (dict "name" "backups" "mountPath" "/data" "subPath" ($values.pvc.subPath | default ""))) }}
+  initContainers: [{{ toJson $permissions }}]
+  {{- end }}
   containers:
     - name: {{ .command }}
       image: {{ include "muster-etcd.image" (list $root (mergeOverwrite $image ($values.image | default dict))) | quote }}
       args: {{ toJson $arguments }}
       env:
+        - {{ include "muster-etcd.namespaceVariable" $root }}
         - {name: MUSTER_PIN, value: {{ include "muster-etcd.pin" $root | default "none" | quote }}}
         {{- range $variable, $value := .variables }}
         {{- if $value }}
@@ -92,12 +101,12 @@ restore that it was left in the values.
 {{- end }}
 
 {{/*
-The URL of a pod. Takes a list: the root context, the ordinal, and the port.
+The URL of a member, for the arguments of a pod that has POD_NAMESPACE. Takes a list: the root context, the ordinal, and the port.
 */}}
 {{- define "muster-etcd.podURL" -}}
 {{- $root := first . }}
 {{- $name := include "muster-etcd.name" $root }}
-{{- ternary "http" "https" (eq $root.Values.tls.mode "Disabled") }}://{{ $name }}-{{ index . 1 }}.{{ $name }}-headless.{{ $root.Release.Namespace }}.svc:{{ last . }}
+{{- ternary "http" "https" (eq $root.Values.tls.mode "Disabled") }}://{{ $name }}-{{ index . 1 }}.{{ $name }}-headless.$(POD_NAMESPACE).svc:{{ last . }}
 {{- end }}
 
 {{- define "muster-etcd.findings.backup" -}}
@@ -107,7 +116,7 @@ The URL of a pod. Takes a list: the root context, the ordinal, and the port.
 {{- $old := print (include "muster-etcd.name" .) "-snapshotter" }}
 {{- if not (or $saving.enabled (and $start.enabled (not $start.existingClaim))) }}
 {{- else if not (or $store.url $store.claim) }}
-REFUSED: VALUES.{{ ternary "disasterRecovery" "startFromSnapshot" $saving.enabled }} needs a store that outlives the release, so this chart creates no PVC. Put a bucket into disasterRecovery.url, or name a PVC{{ if not $saving.enabled }} in startFromSnapshot.existingClaim{{ end }}. It must hold one snapshot more than disasterRecovery.cronjob.snapshotHistoryLimit, and at least three. To keep that of Bitnami's chart, run `kubectl --namespace {{ .Release.Namespace }} annotate pvc {{ $old }} helm.sh/resource-policy=keep`, and set VALUES.disasterRecovery.pvc.existingClaim={{ $old }}
+REFUSED: VALUES.{{ ternary "disasterRecovery" "startFromSnapshot" $saving.enabled }} needs a store that outlives the release, so this chart creates no PVC. Put a bucket into disasterRecovery.url, or name a PVC{{ if not $saving.enabled }} in startFromSnapshot.existingClaim{{ end }}. It must hold two snapshots more than disasterRecovery.cronjob.snapshotHistoryLimit. To keep that of Bitnami's chart, run `kubectl --namespace {{ .Release.Namespace }} annotate pvc {{ $old }} helm.sh/resource-policy=keep`, and set VALUES.disasterRecovery.pvc.existingClaim={{ $old }}
 {{- else if and $store.url $store.claim }}
 REFUSED: VALUES.disasterRecovery has both a url and a PVC. To use the bucket, set VALUES.disasterRecovery.pvc.existingClaim=null
 {{- else if and $store.url (not (regexMatch "^(s3|gs|az)://[^/]" (toString $store.url))) }}

@@ -24,10 +24,12 @@ An object as a YAML document, with the common labels and annotations. Takes a li
 {{- $_ := set $metadata "namespace" ($metadata.namespace | default $root.Release.Namespace) }}
 {{- $_ := set $metadata "labels" (include "muster-etcd.entries" (list $root $root.Values.commonLabels $metadata.labels) | fromJson) }}
 {{- with include "muster-etcd.entries" (list $root $root.Values.commonAnnotations $metadata.annotations $kept) | fromJson }}
-{{- /* Argo CD honours Helm's mark when an application is deleted, but not when it prunes. */}}
+{{- /* Argo CD honours Helm's mark when an application is deleted, but not when it prunes or compares. */}}
 {{- if eq (get . "helm.sh/resource-policy") "keep" }}
-{{- $key := "argocd.argoproj.io/sync-options" }}
-{{- $_ := set . $key (list (get . $key) "Prune=false" | compact | join ",") }}
+{{- $annotations := . }}
+{{- range $key, $option := dict "argocd.argoproj.io/sync-options" "Prune=false" "argocd.argoproj.io/compare-options" "IgnoreExtraneous" }}
+{{- $_ := set $annotations $key (list (get $annotations $key) $option | compact | join ",") }}
+{{- end }}
 {{- end }}
 {{- $_ := set $metadata "annotations" . }}
 {{- end }}
@@ -193,13 +195,27 @@ Not empty if this image tag is of a release before 0.5.0.
 {{- end }}
 
 {{/*
-The fields that the pods of hooks share, as YAML.
+The fields that the pods of hooks and Jobs share, as YAML. An admission policy that accepts the members must accept these pods too.
 */}}
 {{- define "muster-etcd.hookPod" -}}
 restartPolicy: Never
+automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext: {{ include "muster-etcd.securityContext" . }}
 imagePullSecrets: {{ include "muster-etcd.pullSecrets" . }}
 nodeSelector: {{ .Values.nodeSelector | default dict | toJson }}
 tolerations: {{ .Values.tolerations | default list | toJson }}
+{{- range $field, $value := pick .Values "priorityClassName" "runtimeClassName" }}
+{{- with $value }}
+{{ $field }}: {{ quote . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+The variable POD_NAMESPACE, as JSON. Kustomize may move the objects to another namespace after Helm has rendered them, so a pod's
+arguments and its later variables refer to $(POD_NAMESPACE).
+*/}}
+{{- define "muster-etcd.namespaceVariable" -}}
+{"name": "POD_NAMESPACE", "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": "metadata.namespace"}}}
 {{- end }}

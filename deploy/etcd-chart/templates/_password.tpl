@@ -60,7 +60,7 @@ because the release may be about to create it.
 {{- $secret := dict "secretName" (include "muster-etcd.secretName" (list . "agent")) "optional" true }}
 {{- $_ := set $all "volumes" (append $all.volumes (dict "name" "tls" "secret" $secret)) }}
 {{- $_ := set $all "volumeMounts" (append $all.volumeMounts (dict "name" "tls" "mountPath" "/etc/muster/tls/agent" "readOnly" true)) }}
-{{- $_ := set $all "env" (append $all.env (dict "name" "MUSTER_TLS_NAME" "value" (printf "%s.%s.svc" $name .Release.Namespace))) }}
+{{- $_ := set $all "env" (append $all.env (dict "name" "MUSTER_TLS_NAME" "value" (printf "%s.$(POD_NAMESPACE).svc" $name))) }}
 {{- end }}
 {{- end }}
 {{- toJson $all }}

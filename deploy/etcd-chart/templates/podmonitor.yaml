@@ -10,8 +10,11 @@ metadata:
   namespace: {{ $values.namespace | default .Release.Namespace | quote }}
   labels: {{ $values.additionalLabels | default dict | toJson }}
 spec:
+  {{- /* By default a PodMonitor selects in its own namespace, wherever Kustomize puts it. */}}
+  {{- if $values.namespace }}
   namespaceSelector:
     matchNames: [{{ quote .Release.Namespace }}]
+  {{- end }}
   selector:
     matchLabels:
       etcd.etcd.io/cluster: {{ quote $name }}

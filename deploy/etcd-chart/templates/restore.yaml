@@ -15,7 +15,7 @@ with --wait a hook would run only once the members are ready.
 
 {{- $start := .Values.startFromSnapshot }}
 {{- if and $start.enabled (int .Values.replicaCount) }}
-{{- $ownName := printf "%s/%s" .Release.Namespace (include "muster-etcd.name" .) }}
+{{- $ownName := print "$(POD_NAMESPACE)/" (include "muster-etcd.name" .) }}
 {{- $own := include "muster-etcd.store" . | fromJson }}
 {{- $source := include "muster-etcd.text" ($start.snapshotFilename | default $start.latestOf | default $ownName) | splitn " instead of " 2 }}
 {{- $choice := print (ternary "--latest-of=" "--key=" (empty $start.snapshotFilename)) $source._0 }}

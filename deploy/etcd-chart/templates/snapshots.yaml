@@ -4,7 +4,7 @@
 {{- $job := .Values.disasterRecovery.cronjob }}
 {{- $endpoints := list }}
 {{- range until (int .Values.replicaCount) }}{{ $endpoints = append $endpoints (include "muster-etcd.podURL" (list $ . 2379)) }}{{ end }}
-{{- $arguments := list (printf "--cluster=%s/%s" .Release.Namespace $name) (print "--endpoints=" (join "," $endpoints)) "--schedule=chart" (print "--keep-last=" (int $job.snapshotHistoryLimit)) }}
+{{- $arguments := list (print "--cluster=$(POD_NAMESPACE)/" $name) (print "--endpoints=" (join "," $endpoints)) "--schedule=chart" (print "--keep-last=" (int $job.snapshotHistoryLimit)) }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -11,6 +11,7 @@ metadata:
   annotations:
     etcd.etcd.io/chart-template: {{ sha256sum $pod | trunc 16 | quote }}
     etcd.etcd.io/chart-storage: {{ sha256sum $claims | trunc 16 | quote }}
+    etcd.etcd.io/chart-version: {{ quote .Chart.Version }}
     {{- /* The operator could not remove an annotation that Helm owns. */}}
     {{- if not .Values.handOver }}
     etcd.etcd.io/early-compaction: {{ ternary "Enabled" "Disabled" .Values.earlyCompaction }}
@@ -28,8 +29,11 @@ spec:
     matchLabels:
       etcd.etcd.io/cluster: {{ quote $name }}
   podManagementPolicy: Parallel
-  updateStrategy:
-    type: RollingUpdate
+  {{- /*
+  The default is a rolling update. If the chart declared that, a self-healing tool would undo the pause with which a member is
+  repaired. The field stays, because the upgrade from a chart that declared it would otherwise remove a partition too.
+  */}}
+  updateStrategy: {}
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain

@@ -8,10 +8,17 @@ The check has its own account, because the release may not have the agents' yet.
 {{- $pod := include "muster-etcd.pod" . }}
 {{- $agent := last (fromJson $pod).spec.initContainers }}
 {{- $credentials := include "muster-etcd.checkCredentials" . | fromJson }}
-{{- $env := $credentials.env }}
+{{- $env := prepend $credentials.env (include "muster-etcd.namespaceVariable" . | fromJson) }}
 {{- range include "muster-etcd.claims" . | fromJsonArray }}{{ $env = append $env (dict "name" "MUSTER_PVC_SPEC" "value" (toJson .spec)) }}{{ end }}
-{{- $keepsSecret := and .Values.auth.rbac.create (eq (tpl (.Values.auth.rbac.existingSecret | default "") .) $name) }}
-{{- if $keepsSecret }}{{ $env = append $env (dict "name" "MUSTER_KEEP_SECRET" "value" "true") }}{{ end }}
+{{- /* With an existing Secret, the check decides whether Helm keeps the one that an earlier revision has written. */}}
+{{- $existingSecret := ternary (tpl (.Values.auth.rbac.existingSecret | default "") .) "" .Values.auth.rbac.create }}
+{{- if eq $existingSecret $name }}{{ $env = append $env (dict "name" "MUSTER_KEEP_SECRET" "value" "true") }}{{ end }}
+{{- /* The check gets its token as the agents do. */}}
+{{- $volumes := $credentials.volumes }}
+{{- $mounts := $credentials.volumeMounts }}
+{{- $generated := (include "muster-etcd.objects" . | fromJson).pod.spec }}
+{{- range $generated.volumes }}{{ if eq .name "token" }}{{ $volumes = append $volumes . }}{{ end }}{{ end }}
+{{- range (first $generated.initContainers).volumeMounts }}{{ if eq .name "token" }}{{ $mounts = append $mounts . }}{{ end }}{{ end }}
 {{- $metadata := include "muster-etcd.hookPodMetadata" . | fromYaml }}
 {{- /* To end an outage, the check deletes the StatefulSet and its pods. */}}
 {{- define "muster-etcd.checkMetadata" -}}
@@ -38,6 +45,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   {{- include "muster-etcd.checkMetadata" . | nindent 2 }}
+automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -57,13 +65,13 @@ rules:
     resourceNames: [{{ $name }}-birth]
     verbs: [get]
   {{- /* A move deletes Bitnami's Secret even if adoptVolumes is forgotten. */}}
-  {{- if or .Values.adoptVolumes .Values.bitnamiLabels $keepsSecret }}
+  {{- if or .Values.adoptVolumes .Values.bitnamiLabels $existingSecret }}
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ quote $name }}]
     verbs: [get]
   {{- end }}
-  {{- if $keepsSecret }}
+  {{- if $existingSecret }}
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ quote $name }}]
@@ -111,7 +119,7 @@ spec:
     spec:
       {{- include "muster-etcd.hookPod" . | nindent 6 }}
       serviceAccountName: {{ $name }}-check
-      volumes: {{ toJson $credentials.volumes }}
+      volumes: {{ toJson $volumes }}
       containers:
         - name: check
           image: {{ quote $agent.image }}
@@ -135,7 +143,7 @@ spec:
             - {{ printf "--etcd-option=%s" . | quote }}
             {{- end }}
           env: {{ toJson $env }}
-          volumeMounts: {{ toJson $credentials.volumeMounts }}
+          volumeMounts: {{ toJson $mounts }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources: {{ toJson $agent.resources }}
           securityContext: {{ toJson $agent.securityContext }}

@@ -65,7 +65,8 @@ func TestTheServiceAccountIsCreatedAnywayUnlessAnotherIsNamed(t *testing.T) {
 }
 
 func TestTheCheckMayReadASecretOnlyForAMove(t *testing.T) {
-	for settings, expected := range map[string]bool{password: false, "adoptVolumes=true": true, "bitnamiLabels=true": true} {
+	const existing = "auth.rbac.create=true auth.rbac.existingSecret=s"
+	for settings, expected := range map[string]bool{password: false, "adoptVolumes=true": true, "bitnamiLabels=true": true, existing: true} {
 		role := etcdObjects(t, strings.Fields(settings)...)["Role ns/shop-etcd-check"]
 		equal(t, "permission with "+settings, strings.Contains(asJSON(role), "secrets"), expected)
 	}

@@ -120,6 +120,9 @@ func restoreJob(present map[string]tree, earlier string) string {
 	return earlier
 }
 
+// expanded replaces the variables in a Job's arguments, as the kubelet does in the fixtures' namespace.
+var expanded = strings.NewReplacer("$(POD_NAMESPACE)", "prod")
+
 // keepsStore checks that a Job still has the arguments and mounts that choose its store, its snapshots and their retention.
 func keepsStore(t *testing.T, name string, present, earlier any) {
 	t.Helper()
@@ -129,7 +132,7 @@ func keepsStore(t *testing.T, name string, present, earlier any) {
 			return items
 		}
 		for _, item := range list(earlier) {
-			if !strings.Contains(asJSON(list(present)), asJSON(item)) {
+			if !strings.Contains(expanded.Replace(asJSON(list(present))), expanded.Replace(asJSON(item))) {
 				t.Errorf("%s has lost %s from its %s", name, asJSON(item), field)
 			}
 		}

@@ -41,8 +41,8 @@ pub(crate) enum Problem {
     Failed(Failure),
     #[error(
         "{REJECTED}, so members may be unable to join or leave. \
-         If etcd has an older password, set auth.rbac.previousRootPassword to \
-         it, or add it to your own Secret under the password's key followed by -previous"
+         Set auth.rbac.previousRootPassword to the password that etcd has, or add it to your own Secret under the password's \
+         key followed by -previous. After a rollback, that may be the newer password of the revision that failed"
     )]
     Rejected,
     #[error(

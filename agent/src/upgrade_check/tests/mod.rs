@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::decide::*;
 use super::facts::*;
+use super::read::of_set;
 use super::refusal::Refusal;
 
 mod dead_ends;
@@ -180,18 +181,40 @@ fn a_release_that_leaves_the_members_alone_needs_no_healthy_cluster() {
 }
 
 #[test]
-fn only_another_managers_change_to_the_pods_spec_is_an_edit() {
-    let is_edited = |manager: &str, part: &str| {
+fn only_another_managers_change_to_the_pods_spec_since_the_last_release_is_an_edit() {
+    let is_edited = |manager: &str, part: &str, day: u32| {
         let digest = json!({ "f:metadata": { "f:annotations": { "f:etcd.etcd.io/chart-template": {} } } });
+        let time = format!("2027-01-0{day}T00:00:00Z");
         let set = json!({ "metadata": { "managedFields": [
-            { "manager": "helm", "fieldsV1": digest },
-            { "manager": manager, "fieldsV1": { "f:spec": { "f:template": { part: {} } } } },
+            { "manager": "terraform-provider-helm_v3.1.0_x5", "time": "2027-01-02T00:00:00Z", "fieldsV1": digest },
+            { "manager": manager, "time": time, "fieldsV1": { "f:spec": { "f:template": { part: {} } } } },
         ] } });
-        super::read::is_edited(&serde_json::from_value(set).unwrap())
+        of_set(&serde_json::from_value(set).unwrap()).is_edited
     };
-    assert!(is_edited("kubectl-set", "f:spec"));
-    assert!(!is_edited("kubectl-rollout", "f:metadata"));
-    assert!(!is_edited("helm", "f:spec"));
+    assert!(is_edited("kubectl-set", "f:spec", 3));
+    assert!(is_edited("kubectl-set", "f:spec", 2));
+    assert!(!is_edited("kubectl-rollout", "f:metadata", 3));
+    assert!(!is_edited("terraform-provider-helm_v3.1.0_x5", "f:spec", 3));
+    assert!(!is_edited("terraform-provider-helm_v3.0.2_x5", "f:spec", 1));
+}
+
+#[test]
+fn on_delete_pauses_the_rollout_unless_the_upgrade_from_an_earlier_chart_resets_it() {
+    let on_delete = |case: Case, annotations: serde_json::Value| {
+        let set =
+            json!({ "metadata": { "annotations": annotations }, "spec": { "updateStrategy": { "type": "OnDelete" } } });
+        let read = of_set(&serde_json::from_value(set).unwrap());
+        case.with(|found, _| {
+            let set = found.set.as_mut().unwrap();
+            (set.is_edited, set.partition) = (read.is_edited, read.partition);
+        })
+    };
+    let present = || json!({ "etcd.etcd.io/chart-version": "0.6.0" });
+    on_delete(healthy(3).down(0).rolling(), present()).passes();
+    on_delete(healthy(3).down(0), present()).passes();
+    on_delete(healthy(3).rolling(), present()).expect_refusal("ResumeRollout");
+    on_delete(healthy(3).down(0).rolling(), json!({})).expect_refusal("PauseRollout");
+    on_delete(healthy(3).rolling(), json!({})).passes();
 }
 
 #[test]
@@ -350,8 +373,12 @@ fn all_pods_are_deleted_only_if_none_serves_and_their_data_persists() {
         "db-0 db-1 db-2"
     );
     assert_eq!(case(&[0]).ends(), "");
-    let doubts: [fn(&mut Found, &mut Change); 4] = [
+    let doubts: [fn(&mut Found, &mut Change); 5] = [
         |_, change| change.template = "old".into(),
+        |found, change| {
+            change.template = "old".into();
+            found.set.as_mut().unwrap().is_edited = true;
+        },
         |_, change| change.ephemeral = true,
         |found, _| found.pvcs.get_mut(&1).unwrap().terminating = true,
         |found, _| found.pods.get_mut(&2).unwrap().facts.ready = true,

@@ -1,5 +1,6 @@
 //! Tests of when the hook looks at the new pods' password, and of what a move from another chart must bring along.
 
+use super::super::own_secret::{Mark, mark};
 use super::super::password::Credentials;
 use super::*;
 
@@ -26,7 +27,7 @@ fn the_password_is_tried_only_if_agents_that_can_log_in_are_replaced() {
 fn a_lockout_is_refused_with_its_steps() {
     let case = |lockout| healthy(3).rolling().with(|found, _| found.lockout = Some(lockout));
     case(Lockout::Rejected).expect_refusal("etcd-root-password-previous");
-    case(Lockout::NoPassword).expect_refusal("Create it before");
+    case(Lockout::NoPassword).expect_refusal("Put the password there");
     let moving = case(Lockout::LosesSecret).with(|found, _| found.is_foreign = true);
     moving.expect_refusal("KeepPassword");
 }
@@ -60,5 +61,49 @@ fn a_move_must_keep_the_password_of_the_other_chart() {
             |key: &str| serde_json::from_value(json!({ "metadata": metadata, "data": { key: "b2xk" } })).unwrap();
         assert_eq!(credentials.loses(&secret("etcd-root-password")), is_lost, "{case:?}");
         assert!(!credentials.loses(&secret("other")), "{case:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_missing_password_may_still_arrive_but_an_empty_one_is_a_lockout() {
+    let folder = tempfile::tempdir().unwrap();
+    let credentials = Credentials {
+        password_file: Some(folder.path().join("password")),
+        ..Credentials::default()
+    };
+    let mut found = healthy(1).found;
+    assert_eq!(credentials.log_in(&found).await, Some(Lockout::NoPassword));
+    found.pods.get_mut(&0).unwrap().report.as_mut().unwrap().locked_out = Some(false);
+    assert_eq!(credentials.log_in(&found).await, None);
+    for empty in ["", "\n"] {
+        std::fs::write(folder.path().join("password"), empty).unwrap();
+        assert_eq!(credentials.log_in(&found).await, Some(Lockout::NoPassword));
+    }
+}
+
+#[test]
+fn helm_keeps_a_secret_that_is_used_and_deletes_only_the_charts_own_one() {
+    // The Secret's release, its resource policy, and its options for Argo CD.
+    for (case, is_used, is_foreign, expected) in [
+        (["db", "", ""], true, false, Some(Mark::Add)),
+        (["db", "keep", "Prune=false"], true, false, None),
+        (["db", "keep", "Prune=false"], false, false, Some(Mark::Remove)),
+        (["db", "keep", "Prune=false"], false, true, None),
+        (["other", "keep", "Prune=false"], false, false, None),
+        (["db", "keep", ""], false, false, None),
+        (["db", "", ""], false, false, None),
+    ] {
+        let [release, policy, options] = case;
+        let secret = json!({ "metadata": {
+            "labels": { "app.kubernetes.io/managed-by": "Helm" },
+            "annotations": {
+                "meta.helm.sh/release-name": release, "helm.sh/resource-policy": policy, "argocd.argoproj.io/sync-options": options,
+            },
+        } });
+        let mut found = healthy(1).found;
+        found.is_foreign = is_foreign;
+        found.set.as_mut().unwrap().release = Some("db".into());
+        let secret = serde_json::from_value(secret).unwrap();
+        assert_eq!(mark(&secret, is_used, &found), expected, "{case:?}");
     }
 }

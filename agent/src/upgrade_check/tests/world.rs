@@ -133,7 +133,9 @@ impl World {
     }
 
     fn insist_within(&mut self, values: Values, detours: u32) -> Result<(), String> {
-        let Err(refusal) = self.helm(values) else { return Ok(()) };
+        let Err(refusal) = self.helm(values) else {
+            return self.finish_pause(values);
+        };
         let present = self.values().unwrap_or(values);
         let detour = match refusal.cure.ok_or(refusal.cause)? {
             Cure::ScaleLater(replicas) => Values { replicas, ..values },
@@ -150,15 +152,27 @@ impl World {
                 Values { replicas, ..values }
             }
             cure => {
-                return cure
-                    .steps(Installer::Chart)
-                    .iter()
-                    .try_for_each(|step| self.follow(step, values));
+                let steps = cure.steps(Installer::Chart);
+                return steps.iter().try_for_each(|step| self.follow(step, values));
             }
         };
         let left = detours.checked_sub(1).ok_or("the advice goes in a circle")?;
         self.insist_within(detour, left)?;
         self.insist_within(values, left)
+    }
+
+    /// Repeats the last commands of a pause that an earlier value did not end, as the guide says.
+    fn finish_pause(&mut self, values: Values) -> Result<(), String> {
+        if self.set.is_none_or(|set| set.partition.is_some()) {
+            return Ok(());
+        }
+        let failing: Vec<_> = self.voters.iter().copied().filter(|seat| !self.works(*seat)).collect();
+        let steps = [
+            Step::DeletePods(failing.clone()),
+            Step::AwaitReady(failing),
+            Step::Partition(0),
+        ];
+        steps.iter().try_for_each(|step| self.follow(step, values))
     }
 
     /// The values that Helm has applied last.
@@ -237,7 +251,7 @@ impl World {
         self.set = Some(Set {
             values,
             current: self.set.map_or(values.template, |set| set.current),
-            partition: self.set.and_then(|set| set.partition).or(Some(0)),
+            partition: self.set.map_or(Some(0), |set| set.partition),
         });
         self.settle();
     }
@@ -348,8 +362,7 @@ impl World {
         found.bound_pvcs = bound.map(|(seat, claim)| (*seat, claim.spec())).collect();
         found.set = self.set.map(|set| FoundSet {
             replicas: set.values.replicas,
-            is_edited: set.partition.is_none(),
-            partition: set.partition.unwrap_or(0),
+            partition: set.partition.unwrap_or(9),
             template: Some(set.values.template.digest()),
             storage: Some(format!("{:?}", set.values.claim)),
             pvc_spec: set.values.claim.map(Claim::spec),

@@ -20,7 +20,9 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   {{- include "muster-etcd.hookPod" $root | nindent 2 }}
-  automountServiceAccountToken: false
+  {{- /* The pod gets no token. Policies forbid the default ServiceAccount. */}}
+  serviceAccountName: {{ include "muster-etcd.name" $root }}-agent
+  {{- $_ := set $container "env" (prepend ($container.env | default list) (include "muster-etcd.namespaceVariable" $root | fromJson)) }}
   {{- if ne $root.Values.tls.mode "Disabled" }}
   {{- $_ := set $container "volumeMounts" (list (dict "name" "tls" "mountPath" "/tls/agent" "readOnly" true)) }}
   volumes:
@@ -34,7 +36,7 @@ spec:
 
 {{- $pod := (include "muster-etcd.pod" . | fromJson).spec }}
 {{- $secure := ne .Values.tls.mode "Disabled" }}
-{{- $host := printf "%s.%s.svc" (include "muster-etcd.name" .) .Release.Namespace }}
+{{- $host := printf "%s.$(POD_NAMESPACE).svc" (include "muster-etcd.name" .) }}
 {{- $url := printf "%s://%s:2379" (ternary "https" "http" $secure) $host }}
 {{- $password := include "muster-etcd.password" . | fromJson }}
 

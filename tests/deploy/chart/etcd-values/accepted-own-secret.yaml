@@ -1,0 +1,3 @@
+# The password stays in the Secret that an earlier revision has written.
+auth:
+  rbac: {create: true, existingSecret: '{{ .Release.Name }}'}
