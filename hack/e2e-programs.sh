@@ -11,8 +11,10 @@ programs=$(target/debug/muster-e2e programs "$@")
 for program in $programs; do
 	case $program in
 	applications) hack/applications.sh install ;;
+	busybox) hack/busybox-image.sh >/dev/null ;;
 	client-load) (cd tests/tools/client-load && go build -o "$ROOT/out/client-load" .) ;;
 	helm) hack/helm.sh >/dev/null ;;
+	helm3) hack/helm.sh 3 >/dev/null ;;
 	jetcd | vault) hack/applications.sh install "$program" ;;
 	patroni) hack/patroni.sh install ;;
 	pinned-etcd) "$TESTBED" etcd-dir pinned >/dev/null ;;

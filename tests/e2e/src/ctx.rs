@@ -3,14 +3,16 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::future::Future;
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Instant;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use futures::future::LocalBoxFuture;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::ListParams;
+use tokio::process::Command;
 
 use crate::cluster::Cluster;
 use crate::kubectl::Kubectl;
@@ -70,6 +72,28 @@ impl Ctx {
     /// A cluster of this name; nothing is created yet.
     pub(crate) fn cluster(&self, name: &str) -> Cluster<'_> {
         Cluster::new(self, name)
+    }
+
+    /// An empty folder for files that the scenario makes.
+    pub(crate) fn scratch(&self, name: &str) -> Result<PathBuf> {
+        let folder = self.world.bed.root().join(format!("out/e2e/{}-{name}", self.namespace));
+        if folder.exists() {
+            std::fs::remove_dir_all(&folder)?;
+        }
+        std::fs::create_dir_all(&folder)?;
+        Ok(folder)
+    }
+
+    /// Runs a script of `hack/` that prints a path, and returns that.
+    pub(crate) async fn path_from(&self, script: &str, arguments: &[&str]) -> Result<PathBuf> {
+        let program = self.world.bed.root().join("hack").join(script);
+        let output = Command::new(program).args(arguments).output().await?;
+        ensure!(
+            output.status.success(),
+            "hack/{script}: {}",
+            String::from_utf8_lossy(&output.stderr)
+        );
+        Ok(PathBuf::from(String::from_utf8(output.stdout)?.trim()))
     }
 
     /// Prints the step that happens now.

@@ -1,6 +1,6 @@
 //! Helm itself, in a scenario's namespace.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
 use tokio::process::Command;
@@ -19,16 +19,32 @@ pub(crate) struct Helm {
 impl Helm {
     /// `chart` is a path in the repository. `MUSTER_HELM` may name another Helm than the pinned one.
     pub(crate) async fn new(cx: &Ctx, release: &str, chart: &str) -> Result<Self> {
-        let root = cx.world.bed.root();
-        let found = Command::new(root.join("hack/helm.sh")).output().await?;
-        let said = String::from_utf8_lossy(&found.stderr);
-        ensure!(found.status.success(), "hack/helm.sh: {said}");
-        let pinned = PathBuf::from(String::from_utf8(found.stdout)?.trim());
+        let pinned = Self::of_version(cx, "4", release, chart).await?;
+        Ok(match std::env::var_os("MUSTER_HELM") {
+            Some(other) => Self {
+                program: other.into(),
+                ..pinned
+            },
+            None => pinned,
+        })
+    }
+
+    /// The same with the pinned Helm of this `major` version.
+    pub(crate) async fn of_version(cx: &Ctx, major: &str, release: &str, chart: &str) -> Result<Self> {
         Ok(Self {
-            program: std::env::var_os("MUSTER_HELM").map_or(pinned, PathBuf::from),
+            program: cx.path_from("helm.sh", &[major]).await?,
             release: release.to_owned(),
-            chart: root.join(chart).display().to_string(),
+            chart: cx.world.bed.root().join(chart).display().to_string(),
             namespace: cx.namespace.clone(),
+        })
+    }
+
+    /// The same Helm, run through a new link.
+    pub(crate) fn renamed(&self, link: &Path) -> Result<Self> {
+        std::os::unix::fs::symlink(&self.program, link)?;
+        Ok(Self {
+            program: link.to_owned(),
+            ..self.clone()
         })
     }
 
@@ -48,14 +64,41 @@ impl Helm {
         self.run(verb, &[&[self.chart.as_str()], settings].concat()).await
     }
 
+    /// Renders the release.
+    pub(crate) async fn template(&self, settings: &[&str]) -> Result<String> {
+        self.output(
+            "template",
+            &[&[self.chart.as_str(), "--kube-version=1.29"], settings].concat(),
+        )
+        .await
+    }
+
     /// Runs a command on the release; Helm's error output becomes the error.
     pub(crate) async fn run(&self, verb: &str, arguments: &[&str]) -> Result<()> {
+        self.output(verb, arguments).await.map(drop)
+    }
+
+    /// The same, and returns what Helm has printed. `verb` may have several words.
+    pub(crate) async fn output(&self, verb: &str, arguments: &[&str]) -> Result<String> {
         let mut command = Command::new(&self.program);
-        command.args([verb, &self.release, "--namespace", &self.namespace]);
+        command
+            .args(verb.split(' '))
+            .args([&self.release, "--namespace", &self.namespace]);
         let output = command.args(arguments).kill_on_drop(true).output().await;
         let output = output.context("helm")?;
         let said = String::from_utf8_lossy(&output.stderr);
         ensure!(output.status.success(), "helm {verb} {}: {said}", arguments.join(" "));
-        Ok(())
+        Ok(String::from_utf8(output.stdout)?)
     }
+}
+
+/// Extracts the etcd chart of a commit, and returns its path. Beside it, the tests' parent chart has its usual place.
+pub(crate) async fn earlier_chart(cx: &Ctx, commit: &str) -> Result<String> {
+    let folder = cx.scratch(commit)?.display().to_string();
+    let extract = r#"git archive "$0" deploy/etcd-chart tests/deploy/chart/parent | tar --extract --directory "$1""#;
+    let mut command = Command::new("bash");
+    command.args(["-o", "pipefail", "-c", extract, commit, &folder]);
+    let output = command.current_dir(cx.world.bed.root()).output().await?;
+    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    Ok(format!("{folder}/deploy/etcd-chart"))
 }

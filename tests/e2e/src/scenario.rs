@@ -61,11 +61,13 @@ pub(crate) enum Variant {
 pub(crate) enum Tool {
     Applications,
     Azurite,
+    Busybox,
     CertManager,
     ClientLoad,
     Delay,
     FakeGcsServer,
     Helm,
+    Helm3,
     HelmController,
     Jetcd,
     KubeRouter,

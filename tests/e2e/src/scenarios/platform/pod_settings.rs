@@ -7,6 +7,7 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::volumes::volume_that_ignores_fs_group;
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -74,25 +75,7 @@ async fn init_containers(cx: &Ctx) -> Result<()> {
 }
 
 async fn ignored_fs_group(cx: &Ctx) -> Result<()> {
-    let level = "pod-security.kubernetes.io/enforce=baseline";
-    let namespace = &cx.namespace;
-    cx.kubectl
-        .run_line(&format!("label namespace {namespace} --overwrite {level}"))
-        .await?;
-    let uid = cx
-        .kubectl
-        .run_line(&format!("get namespace {namespace} -o jsonpath={{.metadata.uid}}"))
-        .await?;
-    // The kubelet creates the directory for root, with mode 755. A node's /run is removed with the node.
-    let volume = json!({
-        "apiVersion": "v1", "kind": "PersistentVolume", "metadata": { "name": namespace },
-        "spec": {
-            "capacity": { "storage": "1Gi" }, "accessModes": ["ReadWriteOnce"], "storageClassName": "host-path",
-            "claimRef": { "namespace": namespace, "name": "data-demo-0" },
-            "hostPath": { "path": format!("/run/e2e-{uid}"), "type": "DirectoryOrCreate" },
-        },
-    });
-    cx.kubectl.apply(&volume).await?;
+    volume_that_ignores_fs_group(cx, "data-demo-0").await?;
     let cluster = cx.cluster("demo");
     let mut manifest = cluster.manifest(1);
     manifest["spec"]["storage"]["storageClassName"] = json!("host-path");

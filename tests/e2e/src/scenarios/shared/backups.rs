@@ -95,9 +95,7 @@ pub(crate) async fn secret(cx: &Ctx, name: &str, data: &Value) -> Result<()> {
 
 /// The folder with `age` and `age-keygen`.
 pub(crate) async fn age_folder(cx: &Ctx) -> Result<PathBuf> {
-    let age = Command::new(cx.world.bed.root().join("hack/age.sh")).output().await?;
-    ensure!(age.status.success(), "{}", String::from_utf8_lossy(&age.stderr));
-    Ok(PathBuf::from(String::from_utf8(age.stdout)?.trim()).with_file_name(""))
+    Ok(cx.path_from("age.sh", &[]).await?.with_file_name(""))
 }
 
 /// A new age identity, and its recipient.

@@ -3,6 +3,7 @@
 use anyhow::{Context as _, Result, ensure};
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
+use serde_json::json;
 use tokio::process::Command;
 
 use crate::cluster::Cluster;
@@ -109,4 +110,27 @@ pub(crate) async fn volume_shell(
         };
         run.boxed_local()
     })
+}
+
+/// Creates a hostPath volume of the class `host-path` for the PVC `claim`, and lets the namespace's pods run as root.
+pub(crate) async fn volume_that_ignores_fs_group(cx: &Ctx, claim: &str) -> Result<()> {
+    let level = "pod-security.kubernetes.io/enforce=baseline";
+    let namespace = &cx.namespace;
+    cx.kubectl
+        .run_line(&format!("label namespace {namespace} --overwrite {level}"))
+        .await?;
+    let uid = cx
+        .kubectl
+        .run_line(&format!("get namespace {namespace} -o jsonpath={{.metadata.uid}}"))
+        .await?;
+    // The kubelet creates the directory for root, with mode 755. A node's /run is removed with the node.
+    let volume = json!({
+        "apiVersion": "v1", "kind": "PersistentVolume", "metadata": { "name": namespace },
+        "spec": {
+            "capacity": { "storage": "1Gi" }, "accessModes": ["ReadWriteOnce"], "storageClassName": "host-path",
+            "claimRef": { "namespace": namespace, "name": claim },
+            "hostPath": { "path": format!("/run/e2e-{uid}"), "type": "DirectoryOrCreate" },
+        },
+    });
+    cx.kubectl.apply(&volume).await.map(drop)
 }

@@ -1,12 +1,14 @@
 //! Mistakes are taken back with Helm, at most by the commands that a message gives.
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::release::Release;
+use super::release::{PARENT, Release};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::helm::{Helm, earlier_chart};
+use crate::judge::Settled;
 use crate::scenarios::shared::plugin::Plugin;
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
@@ -15,6 +17,7 @@ use crate::writer::Writer;
 const TOO_LITTLE: &str = "etcd.resources.requests.memory=8Mi,etcd.resources.limits.memory=8Mi,\
                           etcd.extraEnvVars[0].name=GOGC,etcd.extraEnvVars[0].value=off,\
                           etcd.extraEnvVars[1].name=GOMEMLIMIT,etcd.extraEnvVars[1].value=off";
+const ENOUGH: &str = "etcd.resources.limits.memory=1Gi";
 
 pub(super) async fn no_room(cx: &Ctx) -> Result<()> {
     let release = Release::new(cx, &["etcd.podAntiAffinityPreset=hard"]).await?;
@@ -36,18 +39,55 @@ pub(super) async fn no_room(cx: &Ctx) -> Result<()> {
 }
 
 pub(super) async fn one_crashes(cx: &Ctx) -> Result<()> {
-    let release = Release::new(cx, &[]).await?;
-    let (cluster, first) = (release.cluster, release.install().await?);
+    repair_one(&Release::new(cx, &[]).await?).await
+}
+
+/// The repair is also the upgrade from release 0.5.0, in which Helm 3 removes the strategy that that chart declares.
+pub(super) async fn one_crashes_before_upgrade(cx: &Ctx) -> Result<()> {
+    let mut release = Release::new(cx, &[concat!("etcd.agent.image.tag=", env!("CARGO_PKG_VERSION"))]).await?;
+    let earlier = earlier_chart(cx, "d4396279")
+        .await?
+        .replace("deploy/etcd-chart", PARENT);
+    release.helm = Helm::of_version(cx, "3", "shop", &earlier).await?;
+    let first = release.install().await?;
     starve_seat_0(&release).await?;
-    let (pods, writer) = (cluster.uids().await?, Writer::start(&cluster).await?);
-    let more = "etcd.resources.limits.memory=1Gi";
+    release.helm = Helm::of_version(cx, "3", "shop", PARENT).await?;
+    give_more_memory(&release, &first).await
+}
+
+pub(super) async fn repair_one(release: &Release<'_>) -> Result<()> {
+    let first = release.install().await?;
+    starve_seat_0(release).await?;
     let both = release
-        .helm("upgrade", &format!("{more},etcd.replicaCount=2"), false)
+        .helm("upgrade", &format!("{ENOUGH},etcd.replicaCount=2"), false)
         .await;
     release.was_refused(both, "make it with replicaCount=3").await?;
+    give_more_memory(release, &first).await?;
+    // Helm still manages the StatefulSet. The same cure lets a member leave before a rollout.
+    insist(release, "etcd.replicaCount=2", "until the scale-down is done").await?;
+    release.rolled_out().await?;
+    release.cluster.converged(2, secs(60)).await.map(drop)
+}
+
+/// Follows the cure under writes, with a first value that is still too small. The other two members serve throughout.
+async fn give_more_memory(release: &Release<'_>, first: &Settled) -> Result<()> {
+    let cluster = release.cluster;
+    let (pods, writer) = (cluster.uids().await?, Writer::start(&cluster).await?);
     let cure = async {
-        insist(&release, more, "failing pods first").await?;
-        rolled_out(cx).await
+        let advice = refusal(release, TOO_LITTLE, "failing pods first").await?;
+        let crashes_again = until("the new pod to crash", secs(180), async || {
+            let pod = cluster.pod(0).await?;
+            ensure!(pod.uid != pods["shop-etcd-0"] && pod.restarts_of("etcd") > 1, "{pod:?}");
+            Ok(())
+        });
+        tokio::select! {
+            result = follow(release, &advice, TOO_LITTLE) => bail!("the cure has ended with {result:?}"),
+            result = crashes_again => result?,
+        }
+        release.helm("upgrade", ENOUGH, false).await?;
+        let (_, last_step) = advice.rsplit_once("then run").context("no last step")?;
+        follow(release, last_step, "").await?;
+        release.rolled_out().await
     };
     let quorum = holds("two members to be in service", secs(600), async || {
         let pods = cluster.pods().await?;
@@ -62,13 +102,9 @@ pub(super) async fn one_crashes(cx: &Ctx) -> Result<()> {
         result = quorum => result?,
     }
     let (last, now) = (cluster.converged(3, secs(60)).await?, cluster.uids().await?);
-    ensure!(last == first, "{first:?} became {last:?}");
+    ensure!(last == *first, "{first:?} became {last:?}");
     ensure!(pods.iter().all(|(pod, uid)| now[pod] != *uid), "{now:?}");
-    writer.finish(&cluster).await?;
-    // Helm still manages the StatefulSet. The same cure lets a member leave before a rollout.
-    insist(&release, "etcd.replicaCount=2", "until the scale-down is done").await?;
-    rolled_out(cx).await?;
-    cluster.converged(2, secs(60)).await.map(drop)
+    writer.finish(&cluster).await.map(drop)
 }
 
 /// Gives only seat 0 too little memory, and labels its pod as up to date.
@@ -100,12 +136,17 @@ async fn starve_seat_0(release: &Release<'_>) -> Result<()> {
             "label pod shop-etcd-0 --overwrite controller-revision-hash={revision}"
         ))
         .await?;
-    release.helm.run("rollback", &["1"]).await?;
+    release
+        .helm("upgrade", "etcd.upgradeCheck.override=true", false)
+        .await?;
     strategy("RollingUpdate", Value::Null).await.map(drop)
 }
 
 pub(super) async fn never_started(cx: &Ctx) -> Result<()> {
-    let mut release = Release::new(cx, &[]).await?;
+    start_at_last(Release::new(cx, &[]).await?).await
+}
+
+pub(super) async fn start_at_last(mut release: Release<'_>) -> Result<()> {
     release
         .helm("install", "etcd.persistence.storageClass=absent", false)
         .await?;
@@ -118,7 +159,11 @@ pub(super) async fn never_started(cx: &Ctx) -> Result<()> {
 }
 
 pub(super) async fn copied_namespace(cx: &Ctx) -> Result<()> {
-    let release = Release::new(cx, &[]).await?;
+    adopt_copy(&Release::new(cx, &[]).await?).await
+}
+
+pub(super) async fn adopt_copy(release: &Release<'_>) -> Result<()> {
+    let cx = release.cluster.cx;
     let (cluster, first) = (release.cluster, release.install().await?);
     cluster.put_data("before").await?;
     release.uninstall().await?;
@@ -139,7 +184,7 @@ pub(super) async fn copied_namespace(cx: &Ctx) -> Result<()> {
         line.map(str::to_owned).with_context(|| log.clone())
     })
     .await?;
-    follow(&release, &advice, "etcd.adoptVolumes=true").await?;
+    follow(release, &advice, "etcd.adoptVolumes=true").await?;
     let last = cluster.converged(3, secs(180)).await?;
     ensure!(last.cluster_id != first.cluster_id, "it has the original's ID");
     cluster.check_data("before").await
@@ -163,11 +208,16 @@ pub(super) async fn lone_ephemeral(cx: &Ctx) -> Result<()> {
 }
 
 pub(super) async fn other_class(cx: &Ctx) -> Result<()> {
-    let release = Release::new(cx, &[]).await?;
+    change_volumes(&Release::new(cx, &[]).await?).await
+}
+
+pub(super) async fn change_volumes(release: &Release<'_>) -> Result<()> {
+    let cx = release.cluster.cx;
     release.install().await?;
     let writer = Writer::start(&release.cluster).await?;
+    insist(release, "etcd.persistence.size=2Gi", "expand the PVCs").await?;
     insist(
-        &release,
+        release,
         "etcd.persistence.storageClass=local-fixed,etcd.persistence.size=512Mi",
         "move each member to a new PVC",
     )
@@ -183,10 +233,15 @@ pub(super) async fn other_class(cx: &Ctx) -> Result<()> {
 
 /// Upgrades, expects a refusal with these words, and follows its cure.
 pub(super) async fn insist(release: &Release<'_>, values: &str, words: &str) -> Result<()> {
+    follow(release, &refusal(release, values, words).await?, values).await
+}
+
+/// Upgrades, expects a refusal with these words, and returns the rest of it.
+async fn refusal(release: &Release<'_>, values: &str, words: &str) -> Result<String> {
     let upgraded = release.helm("upgrade", values, false).await;
     release.was_refused(upgraded, words).await?;
     let log = release.cluster.cx.kubectl.run_line("logs job/shop-etcd-check").await?;
-    follow(release, log.split_once(words).context("no cure")?.1, values).await
+    Ok(log.split_once(words).context("no cure")?.1.to_owned())
 }
 
 /// Runs the commands of a message in a shell, and Helm where the message says so.
@@ -208,13 +263,6 @@ async fn follow(release: &Release<'_>, message: &str, values: &str) -> Result<()
         }
     }
     Ok(())
-}
-
-pub(super) async fn rolled_out(cx: &Ctx) -> Result<()> {
-    cx.kubectl
-        .run_line("rollout status statefulset shop-etcd")
-        .await
-        .map(drop)
 }
 
 async fn is_pending(cluster: &Cluster<'_>, seat: u32) -> Result<()> {

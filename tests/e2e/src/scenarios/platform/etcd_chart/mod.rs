@@ -1,13 +1,17 @@
 //! The etcd chart as a subchart, with Helm itself and a writer.
 
+mod application;
 mod circumstances;
 mod corrections;
 mod flux;
+mod other_tools;
 mod outages;
 mod password;
 mod password_in_force;
 mod release;
 mod repeated_restores;
+mod rollbacks;
+mod self_healing;
 mod snapshots_on_pvc;
 
 use anyhow::{Context as _, Result, ensure};
@@ -70,6 +74,18 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-scaled", "Helm resizes the cluster twice after kubectl scale, as the guide says", circumstances::scaled).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-mesh", "hooks stay out of a mesh that the members have left", circumstances::mesh).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-full", "a full ephemeral database is not defragmented, and an Event has the cure", circumstances::full).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-one-crashes-upgraded", "the repair of a crashing member is the upgrade from chart 0.5.0, with Helm 3", corrections::one_crashes_before_upgrade).needs(&[Tool::Helm, Tool::Helm3]).within(900),
+    scenario!(Hard, "chart-healed-one-crashes", "the cure for a crashing member, under self-healing", self_healing::one_crashes).needs(&[Tool::Helm]).within(900),
+    scenario!(Hard, "chart-healed-never-started", "the cures for a cluster that has never started, under self-healing", self_healing::never_started).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-healed-copied", "the cure for copied volumes, under self-healing", self_healing::copied_namespace).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-healed-volumes", "the cures for a new size and a new StorageClass, under self-healing", self_healing::other_volumes).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-healed-partition", "the cure for a leftover partition, under self-healing", self_healing::leftover_partition).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-rollbacks", "Helm 3 and 4 roll back each upgrade between the example values, also to the templates of 0.4.0 and 0.5.0", rollbacks::run).needs(&[Tool::Helm, Tool::Helm3]).within(2_400),
+    scenario!(Hard, "chart-password-moved", "Helm 3 rolls back the move to an existing Secret, whose empty password is refused", password_in_force::moved_and_rolled_back).needs(&[Tool::Helm, Tool::Helm3]).within(600),
+    scenario!(Main, "chart-kustomized", "snapshots and a restore work in the namespace to which Kustomize moves the chart", other_tools::kustomized).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-late-hook", "a check that kubectl applies with the change deletes nothing", other_tools::late_hook).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-renamed-installer", "a new name of Helm's field manager is no manual edit", other_tools::renamed_installer).needs(&[Tool::Helm, Tool::Helm3]),
+    scenario!(Hard, "chart-snapshots-share", "volumePermissions covers a PVC for snapshots that ignores fsGroup", snapshots_on_pvc::on_a_share).needs(&[Tool::Helm, Tool::Busybox]),
     scenario!(Hard, "chart-flux", "Flux's helm-controller installs, upgrades, remediates a refused upgrade, and uninstalls", flux::run).needs(&[Tool::HelmController]).within(1_200),
     scenario!(
         Hard,

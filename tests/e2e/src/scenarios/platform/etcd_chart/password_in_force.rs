@@ -3,10 +3,11 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
-use super::corrections::{insist, rolled_out};
+use super::corrections::insist;
 use super::password::{logs, needs_password, with_secret};
-use super::release::Release;
+use super::release::{PARENT, Release};
 use crate::ctx::Ctx;
+use crate::helm::Helm;
 use crate::scenarios::shared::backups::secret;
 use crate::scenarios::shared::replace::replace_pod;
 use crate::scenarios::shared::steps::has_event;
@@ -79,6 +80,45 @@ pub(super) async fn own_secret(cx: &Ctx) -> Result<()> {
     replace_pod(&release.cluster, 0).await
 }
 
+/// A lone member's password moves to the user's Secret, with Helm 3: under a mistyped name, empty, and then correctly.
+pub(super) async fn moved_and_rolled_back(cx: &Ctx) -> Result<()> {
+    let mut release = Release::new(cx, &[]).await?.with_password("first-secret");
+    release.helm = Helm::of_version(cx, "3", "shop", PARENT).await?;
+    let first = release.install_one().await?;
+    let mistyped = [
+        "--set=etcd.replicaCount=1,etcd.auth.rbac.create=true,etcd.auth.rbac.existingSecret=mistyped",
+        "--render-subchart-notes",
+        "--atomic",
+        "--timeout=45s",
+    ];
+    cx.step("helm upgrade --atomic with a mistyped Secret");
+    let error = release
+        .helm
+        .send("upgrade", &mistyped)
+        .await
+        .err()
+        .context("it has succeeded")?;
+    ensure!(format!("{error:#}").contains("has been rolled back"), "{error:#}");
+    let notes = release.helm.output("get notes", &["--revision=2"]).await?;
+    ensure!(notes.contains("Secret mistyped had no password"), "{notes}");
+    ensure!(
+        release.cluster.converged(1, secs(60)).await? == first,
+        "it is another cluster"
+    );
+
+    let moved = "etcd.auth.rbac.rootPassword=,etcd.auth.rbac.existingSecret=root";
+    secret(cx, "root", &json!({ "etcd-root-password": "" })).await?;
+    let upgraded = release.helm("upgrade", moved, false).await;
+    release.was_refused(upgraded, "has an empty root password").await?;
+    secret(cx, "root", &json!({ "etcd-root-password": "first-secret" })).await?;
+    release.helm("upgrade", moved, true).await?;
+    release.helm.run("rollback", &["1", "--wait"]).await?;
+    release.cluster.converged(1, secs(60)).await?;
+    release.uninstall().await?;
+    let kept = cx.kubectl.get("secret/shop-etcd").await?;
+    kept.context("the uninstall has deleted the Secret").map(drop)
+}
+
 pub(super) async fn changed_by_parent(cx: &Ctx) -> Result<()> {
     let mut release = Release::new(cx, &["etcd.auth.rbac.create=true"]).await?;
     for (verb, size, secret, password) in [
@@ -99,13 +139,18 @@ pub(super) async fn changed_by_parent(cx: &Ctx) -> Result<()> {
 }
 
 pub(super) async fn leftover_partition(cx: &Ctx) -> Result<()> {
-    let mut release = Release::new(cx, &[]).await?;
+    resume_rollout(Release::new(cx, &[]).await?).await
+}
+
+pub(super) async fn resume_rollout(mut release: Release<'_>) -> Result<()> {
+    let cx = release.cluster.cx;
     release.install_one().await?;
     let patch = json!({ "spec": { "updateStrategy": { "rollingUpdate": { "partition": 1 } } } });
     cx.kubectl
         .run_line(&format!("patch statefulset shop-etcd -p {patch}"))
         .await?;
-    insist(&release.with_password("first-secret"), "", "would reach no running pod").await?;
-    rolled_out(cx).await?;
+    let release = release.with_password("first-secret");
+    insist(&release, "", "would reach no running pod").await?;
+    release.rolled_out().await?;
     until("authentication", secs(30), async || needs_password(cx).await).await
 }

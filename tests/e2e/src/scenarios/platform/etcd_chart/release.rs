@@ -3,6 +3,7 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
+use super::application::Application;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::helm::Helm;
@@ -10,6 +11,7 @@ use crate::judge::Settled;
 use crate::scenarios::shared::steps;
 use crate::wait::{secs, until};
 
+pub(super) const PARENT: &str = "tests/deploy/chart/parent";
 pub(super) const FLAG: &str = "etcd.etcdOptions={--snapshot-count=5000}";
 
 /// The parent chart's release, and its etcd cluster.
@@ -18,14 +20,25 @@ pub(super) struct Release<'a> {
     pub(super) cluster: Cluster<'a>,
     /// The values so far, as arguments of `--set`.
     pub(super) values: Vec<String>,
+    /// What applies the values, unless Helm does.
+    application: Option<Application>,
 }
 
 impl<'a> Release<'a> {
     pub(super) async fn new(cx: &'a Ctx, values: &[&str]) -> Result<Self> {
         Ok(Self {
-            helm: Helm::new(cx, "shop", "tests/deploy/chart/parent").await?,
+            helm: Helm::new(cx, "shop", PARENT).await?,
             cluster: cx.cluster("shop-etcd").without_tls(),
             values: values.iter().map(ToString::to_string).collect(),
+            application: None,
+        })
+    }
+
+    /// A release that an [`Application`] installs and upgrades.
+    pub(super) async fn self_healing(cx: &'a Ctx) -> Result<Self> {
+        Ok(Self {
+            application: Some(Application::start(cx)?),
+            ..Self::new(cx, &[]).await?
         })
     }
 
@@ -61,11 +74,19 @@ impl<'a> Release<'a> {
             .filter(|it| !it.is_empty())
             .flat_map(|it| ["--set", it])
             .collect();
-        if waits {
+        if let Some(application) = &self.application {
+            application.sync(self.cluster.cx, &self.helm, &values).await?;
+            if waits { self.rolled_out().await } else { Ok(()) }
+        } else if waits {
             self.helm.apply(verb, &values).await
         } else {
             self.helm.send(verb, &values).await
         }
+    }
+
+    pub(super) async fn rolled_out(&self) -> Result<()> {
+        let status = self.cluster.cx.kubectl.run_line("rollout status statefulset shop-etcd");
+        status.await.map(drop)
     }
 
     pub(super) async fn install(&self) -> Result<Settled> {
@@ -82,7 +103,12 @@ impl<'a> Release<'a> {
     /// Uninstalls as the guide says. The `--wait` of Helm 4.2 sometimes fails at once, while the StatefulSet is still terminating.
     pub(super) async fn uninstall(&self) -> Result<()> {
         self.cluster.cx.step("helm uninstall");
-        self.helm.run("uninstall", &[]).await?;
+        if let Some(application) = &self.application {
+            application.suspend().await;
+            self.cluster.cx.kubectl.run_line("delete statefulset shop-etcd").await?;
+        } else {
+            self.helm.run("uninstall", &[]).await?;
+        }
         let wait = "wait pods --selector etcd.etcd.io/cluster=shop-etcd --for delete --timeout 2m";
         self.cluster.cx.kubectl.run_line(wait).await?;
         ensure!(self.cluster.pods().await?.is_empty(), "a pod is left");

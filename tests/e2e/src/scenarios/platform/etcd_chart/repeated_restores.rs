@@ -99,5 +99,9 @@ pub(super) async fn with_two_stores(cx: &Ctx) -> Result<()> {
     cx.kubectl.run_line("delete pvc own").await?;
     release.helm("install", "", true).await?;
     logs(cx, RESTORE_JOBS, "without checking the store").await?;
+    let warnings =
+        "get events --field-selector type=Warning,reason=Restored,involvedObject.kind=StatefulSet --output name";
+    let warnings = cx.kubectl.run_line(warnings).await?;
+    ensure!(warnings.lines().count() == 1, "the warnings: {warnings}");
     release.cluster.check_data("monday").await
 }

@@ -7,6 +7,7 @@ use super::outages::save;
 use super::release::Release;
 use crate::ctx::Ctx;
 use crate::scenarios::shared::backups::{run_schedule, volume};
+use crate::scenarios::shared::volumes::volume_that_ignores_fs_group;
 use crate::wait::{secs, until};
 
 pub(super) async fn run(cx: &Ctx) -> Result<()> {
@@ -52,6 +53,22 @@ pub(super) async fn run(cx: &Ctx) -> Result<()> {
     release.values.pop();
     release.upgrade("", 3).await?;
     cluster.check_data("last").await
+}
+
+/// The snapshots are on a hostPath volume that belongs to root and ignores fsGroup, as a share does.
+pub(super) async fn on_a_share(cx: &Ctx) -> Result<()> {
+    let image = cx.path_from("busybox-image.sh", &[]).await?;
+    cx.world.bed.call(&["load", &image.display().to_string()]).await?;
+    volume_that_ignores_fs_group(cx, "backups").await?;
+    let mut claim = volume("1Gi");
+    claim["spec"]["storageClassName"] = json!("host-path");
+    cx.kubectl.apply(&claim).await?;
+    let values = [
+        "etcd.volumePermissions.enabled=true,etcd.disasterRecovery.enabled=true,etcd.disasterRecovery.cronjob.schedule=0 0 29 2 *",
+        "etcd.disasterRecovery.pvc.existingClaim=backups,etcd.disasterRecovery.pvc.subPath=etcd",
+    ];
+    Release::new(cx, &values).await?.install_one().await?;
+    run_schedule(cx, "shop-etcd-snapshotter", "first").await.map(drop)
 }
 
 /// Installs the release again without its data, and with one more value.

@@ -1,0 +1,99 @@
+//! The chart under Kustomize, plain `kubectl apply`, and a Helm that changes its name.
+
+use anyhow::{Context as _, Result, ensure};
+
+use super::application::check_passes;
+use super::release::{FLAG, PARENT, Release};
+use crate::ctx::Ctx;
+use crate::helm::Helm;
+use crate::scenarios::shared::backups::{run_schedule, volume};
+use crate::scenarios::shared::steps;
+use crate::wait::{secs, until};
+
+const SNAPSHOTS: &str = "--set=etcd.replicaCount=1,etcd.disasterRecovery.enabled=true,\
+    etcd.disasterRecovery.pvc.existingClaim=backups,etcd.disasterRecovery.cronjob.schedule=0 0 29 2 *";
+
+/// The chart is rendered for the namespace `base`, and Kustomize moves it.
+pub(super) async fn kustomized(cx: &Ctx) -> Result<()> {
+    let (cluster, folder) = (cx.cluster("shop-etcd").without_tls(), cx.scratch("overlay")?);
+    let helm = Helm::new(cx, "shop", PARENT).await?;
+    let kustomization = format!("{{namespace: {}, resources: [base.yaml]}}", cx.namespace);
+    std::fs::write(folder.join("kustomization.yaml"), kustomization)?;
+    let apply = async |more: &[&str]| {
+        let base = helm
+            .template(&[&["--no-hooks", "--namespace=base", SNAPSHOTS], more].concat())
+            .await?;
+        std::fs::write(folder.join("base.yaml"), base)?;
+        cx.kubectl
+            .run_line(&format!("apply --kustomize {}", folder.display()))
+            .await?;
+        cluster.converged(1, secs(90)).await
+    };
+    cx.kubectl.apply(&volume("1Gi")).await?;
+    apply(&[]).await?;
+    cluster.put_data("before").await?;
+    let key = run_schedule(cx, "shop-etcd-snapshotter", "first").await?;
+    ensure!(key.starts_with(&format!("{}/shop-etcd/", cx.namespace)), "{key}");
+
+    cx.step("the cluster is deleted with its data, and restored");
+    let delete = "delete --cascade=foreground statefulset/shop-etcd pvc/data-shop-etcd-0 configmap/shop-etcd-birth";
+    cx.kubectl.run_line(delete).await?;
+    cx.watch.given_up(cluster.name());
+    apply(&["--set=etcd.startFromSnapshot.enabled=true"]).await?;
+    cluster.check_data("before").await
+}
+
+/// The output of `helm template` is applied with its hook, which then runs after the change, while no member serves.
+pub(super) async fn late_hook(cx: &Ctx) -> Result<()> {
+    let (helm, file) = (
+        Helm::new(cx, "shop", PARENT).await?,
+        cx.scratch("plain")?.join("all.yaml"),
+    );
+    let apply = async |values: &[&str]| {
+        std::fs::write(&file, helm.template(values).await?)?;
+        cx.kubectl
+            .run_line(&format!("apply --filename {}", file.display()))
+            .await
+    };
+    apply(&["--no-hooks", "--set=etcd.resources.requests.cpu=1000"]).await?;
+    apply(&["--skip-tests", "--set=etcd.resources.requests.cpu=999"]).await?;
+    let edit = "set env statefulset shop-etcd --containers etcd EDITED=true";
+    cx.kubectl.run_line(edit).await?;
+    let uid = "get statefulset shop-etcd --output jsonpath={.metadata.uid}";
+    let before = cx.kubectl.run_line(uid).await?;
+    // The first check may have finished before the edit.
+    cx.kubectl
+        .run_line("delete job shop-etcd-check --cascade=foreground")
+        .await?;
+    apply(&["--skip-tests", "--set=etcd.resources.requests.cpu=999"]).await?;
+    ensure!(check_passes(cx).await?, "the check has failed");
+    ensure!(
+        cx.kubectl.run_line(uid).await? == before,
+        "the StatefulSet is another one"
+    );
+    let log = cx.kubectl.run_line("logs job/shop-etcd-check").await?;
+    ensure!(log.contains("If its pods still fail after this change"), "{log}");
+    Ok(())
+}
+
+/// Helm's field manager is the name of its program. That of Terraform's provider includes its version.
+pub(super) async fn renamed_installer(cx: &Ctx) -> Result<()> {
+    let mut release = Release::new(cx, &[]).await?;
+    let helm = Helm::of_version(cx, "3", "shop", PARENT).await?;
+    let folder = cx.scratch("providers")?;
+    release.helm = helm.renamed(&folder.join("terraform-provider-helm_v3.0.2_x5"))?;
+    release.install().await?;
+    release.helm = helm.renamed(&folder.join("terraform-provider-helm_v3.1.0_x5"))?;
+    release.upgrade(FLAG, 3).await?;
+    let managers = "get statefulset shop-etcd --output jsonpath={.metadata.managedFields[*].manager}";
+    let managers = cx.kubectl.run_line(managers).await?;
+    ensure!(managers.contains("v3.0.2") && managers.contains("v3.1.0"), "{managers}");
+    steps::cut_off(&release.cluster, 0).await?;
+    until("seat 0 to be unready", secs(60), async || {
+        ensure!(!release.cluster.pod(0).await?.ready, "it is ready");
+        Ok(())
+    })
+    .await?;
+    let harmless = release.helm("upgrade", "etcd.service.annotations.team=a", false);
+    harmless.await.context("an upgrade that leaves the members alone")
+}

@@ -1,0 +1,118 @@
+//! Whatever Helm accepts can be rolled back: from each of the chart's sets of example values to each other one.
+//!
+//! The releases have no members, so that each upgrade takes seconds. The hook runs for real. The templates of earlier releases run
+//! it with the present agent.
+
+use anyhow::{Context as _, Result, ensure};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+
+use crate::ctx::Ctx;
+use crate::helm::{Helm, earlier_chart};
+
+const CHART: &str = "deploy/etcd-chart";
+const EXAMPLES: &str = "tests/deploy/chart/etcd-values";
+/// The commits of releases 0.4.0 and 0.5.0.
+const EARLIER: [&str; 2] = ["70a97fff", "d4396279"];
+const ALL_REVISIONS: &str = "--history-max=0";
+const AT_ONCE: usize = 3;
+const WITHOUT_MEMBERS: &str = concat!(
+    "--set=replicaCount=0,statefulset.replicaCount=null,agent.image.tag=",
+    env!("CARGO_PKG_VERSION")
+);
+/// The test cluster has cert-manager's CRDs only on demand.
+const OWN_CERTIFICATES: &str =
+    "--set=tls.mode=Secrets,tls.issuerRef=null,tls.secretNames.server=a,tls.secretNames.peer=b,tls.secretNames.agent=c";
+
+/// A file of example values.
+struct Example {
+    path: String,
+    text: String,
+}
+
+impl Example {
+    fn all(cx: &Ctx) -> Result<Vec<Self>> {
+        let mut all = Vec::new();
+        for entry in std::fs::read_dir(cx.world.bed.root().join(EXAMPLES))? {
+            let path = entry?.path().display().to_string();
+            if path.contains("/accepted-") {
+                let text = std::fs::read_to_string(&path)?;
+                all.push(Self { path, text });
+            }
+        }
+        all.sort_by(|one, other| one.path.cmp(&other.path));
+        Ok(all)
+    }
+
+    fn name(&self) -> &str {
+        self.path.rsplit('/').next().unwrap_or_default()
+    }
+
+    fn arguments(&self) -> Vec<&str> {
+        let mut arguments = vec!["--values", &self.path, WITHOUT_MEMBERS];
+        if self.text.contains("CertManager") {
+            arguments.push(OWN_CERTIFICATES);
+        }
+        arguments
+    }
+
+    /// Whether the chart's own Secret stays after an upgrade to these values, for the pods or for the data on the PVCs. The guide
+    /// says that Helm 3 then needs a second rollback.
+    fn keeps_secret(&self) -> bool {
+        let names_own = self.text.contains("existingSecret: '{{ .Release.Name }}'");
+        names_own || !self.text.contains("create: true")
+    }
+}
+
+pub(super) async fn run(cx: &Ctx) -> Result<()> {
+    let examples = Example::all(cx)?;
+    let mut charts = vec![CHART.to_owned()];
+    for commit in EARLIER {
+        charts.push(earlier_chart(cx, commit).await?);
+    }
+    let mut starts = Vec::new();
+    for chart in &charts {
+        for major in ["3", "4"] {
+            starts.extend(examples.iter().map(|from| (chart, major, from)));
+        }
+    }
+    let runs = stream::iter(starts.into_iter().enumerate()).map(async |(at, (chart, major, from))| {
+        let release = format!("etcd-r{at}");
+        let first = Helm::of_version(cx, major, &release, chart).await?;
+        first.send("install", &from.arguments()).await?;
+        let helm = Helm::of_version(cx, major, &release, CHART).await?;
+        for to in &examples {
+            let story = format!("Helm {major}: {chart} with {}, to {}", from.name(), to.name());
+            cx.step(&story);
+            there_and_back(cx, &helm, &release, from, to).await.context(story)?;
+        }
+        helm.run("uninstall", &[]).await
+    });
+    runs.buffer_unordered(AT_ONCE).try_collect().await
+}
+
+async fn there_and_back(cx: &Ctx, helm: &Helm, release: &str, from: &Example, to: &Example) -> Result<()> {
+    let before = state(cx, release).await?;
+    helm.send("upgrade", &[to.arguments(), vec![ALL_REVISIONS]].concat())
+        .await?;
+    let rollback = ["1", ALL_REVISIONS];
+    if let Err(error) = helm.run("rollback", &rollback).await {
+        let is_known = from.text.contains("rootPassword") && to.keeps_secret() && !helm.applies_server_side().await?;
+        ensure!(is_known, "{error:#}");
+        helm.run("rollback", &rollback).await?;
+    }
+    let after = state(cx, release).await?;
+    ensure!(after == before, "{before} became {after}");
+    Ok(())
+}
+
+/// The pod template, and the password if the pods get it from the chart's Secret.
+async fn state(cx: &Ctx, release: &str) -> Result<String> {
+    let set = cx.kubectl.get(&format!("statefulset/{release}")).await?;
+    let template = set.context("no StatefulSet")?["spec"]["template"].to_string();
+    let secret = cx.kubectl.get(&format!("secret/{release}")).await?.unwrap_or_default();
+    let is_mounted = template.contains(&format!(r#""path":"password"}}],"name":"{release}""#));
+    if is_mounted && secret["data"].is_object() {
+        return Ok(format!("{template} {}", secret["data"]));
+    }
+    Ok(template)
+}
