@@ -4,6 +4,9 @@
 #
 # This is a patch and not a whole ConfigMap, because `kubectl apply` would remove Argo CD's other settings.
 # The scripts use no string functions, so they do not need useOpenLibs.
+#
+# A sync wave ends only on Healthy or Degraded, and until then Argo CD applies no later commit. So nothing is Suspended, and what a
+# commit can cause is Progressing for at most 15 min.
 data:
   resource.customizations.health.etcd.etcd.io_EtcdCluster: |
     if obj.metadata.deletionTimestamp ~= nil then
@@ -24,6 +27,9 @@ data:
     if ready == nil or ready.observedGeneration ~= obj.metadata.generation then
       return { status = "Progressing", message = "Waiting for the operator to reconcile the spec." }
     end
+    -- Times in UTC sort as text.
+    local is_overdue = ready.lastTransitionTime < os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 15 * 60)
+    local waiting = is_overdue and "Degraded" or "Progressing"
     if active.Stalled then return health("Degraded", active.Stalled) end
 
     -- Degraded fails a sync, so it is not for what an ordinary change passes through: a pod that is starting,
@@ -32,15 +38,14 @@ data:
       local waits = { Unschedulable = true, FailedAttachVolume = true, FailedMount = true, EvictionRefused = true }
       local reason = active.Degraded.reason
       if reason == "MembersNotReady" or (active.Reconciling and waits[reason]) then
-        return health("Progressing", active.Degraded)
+        return health(waiting, active.Degraded)
       end
       return health("Degraded", active.Degraded)
     end
 
-    if active.Paused then return health("Suspended", active.Ready and active.Paused or ready) end
-    if not active.Ready then return health("Progressing", ready) end
-    if ready.reason == "Hibernated" then return health("Suspended", ready) end
-    return health("Healthy", ready)
+    if active.Ready then return health("Healthy", active.Paused or ready) end
+    if active.Paused then return health(active.Available and "Healthy" or "Degraded", ready) end
+    return health(waiting, ready)
 
   resource.customizations.health.etcd.etcd.io_EtcdBackup: |
     if obj.metadata.deletionTimestamp ~= nil then
@@ -58,6 +63,9 @@ data:
     if status.phase == "Completed" then
       return { status = "Healthy", message = "The snapshot is stored as " .. (snapshot.key or "unknown") .. "." }
     end
+    if status.phase == "Pending" and obj.metadata.creationTimestamp < os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 15 * 60) then
+      return { status = "Degraded", message = status.message or "The backup is still Pending." }
+    end
     return { status = "Progressing", message = status.message or ("The backup is in phase " .. status.phase .. ".") }
 
   resource.customizations.health.etcd.etcd.io_EtcdBackupSchedule: |
@@ -70,11 +78,12 @@ data:
       return { status = "Progressing", message = "Waiting for the operator to reconcile the spec." }
     end
 
-    -- Healthy, as Argo CD rates a suspended CronJob: Suspended would hold up later sync waves.
+    -- Healthy, as Argo CD rates a suspended CronJob.
     if obj.spec.suspend then return { status = "Healthy", message = "The schedule is suspended." } end
     if status.reason == "Hibernated" then return { status = "Healthy", message = status.message } end
 
-    if status.reason == "ClusterNotRunning" then return { status = "Progressing", message = status.message } end
+    local is_new = obj.metadata.creationTimestamp >= os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 15 * 60)
+    if status.reason == "ClusterNotRunning" and is_new then return { status = "Progressing", message = status.message } end
     -- The CronJob of a paused cluster keeps running.
     if status.reason ~= nil and status.reason ~= "Paused" then
       return { status = "Degraded", message = status.message }

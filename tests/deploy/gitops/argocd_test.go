@@ -1,13 +1,19 @@
 package gitops
 
 import (
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
 )
+
+// goldenTime is the time of each golden status.
+var goldenTime = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // script returns the health check for an object, by the key under which Argo CD looks for it in argocd-cm.
 func script(t *testing.T, object *unstructured.Unstructured) string {
@@ -27,15 +33,25 @@ func script(t *testing.T, object *unstructured.Unstructured) string {
 }
 
 // argoHealth runs a health check as Argo CD does without useOpenLibs (util/lua/lua.go): with the libraries package, base
-// and table, and the global obj. Argo CD also offers os.time and os.date, which the checks do not use.
-func argoHealth(t *testing.T, object *unstructured.Unstructured) (status, message string) {
+// and table, os.time and os.date, and the global obj. The object was created, and its status last changed, `age` ago.
+func argoHealth(t *testing.T, object *unstructured.Unstructured, age time.Duration) (status, message string) {
 	t.Helper()
+	object.SetCreationTimestamp(metav1.NewTime(goldenTime))
 	state := lua.NewState(lua.Options{SkipOpenLibs: true})
 	defer state.Close()
 	for _, open := range []lua.LGFunction{lua.OpenPackage, lua.OpenBase, lua.OpenTable} {
 		state.Push(state.NewFunction(open))
 		state.Call(0, 0)
 	}
+	state.Push(state.NewFunction(lua.OpenOs))
+	state.Call(0, 0)
+	now := func(state *lua.LState) int {
+		state.Push(lua.LNumber(goldenTime.Add(age).Unix()))
+		return 1
+	}
+	library := state.SetFuncs(state.NewTable(), map[string]lua.LGFunction{"time": now})
+	library.RawSetString("date", state.GetField(state.GetGlobal("os"), "date"))
+	state.SetGlobal("os", library)
 	state.SetGlobal("obj", toLua(state, object.Object))
 	if err := state.DoString(script(t, object)); err != nil {
 		t.Fatal(err)
@@ -76,7 +92,7 @@ func toLua(state *lua.LState, value any) lua.LValue {
 
 func TestArgoCDRatesEveryStateAndSaysWhy(t *testing.T) {
 	forEachState(t, func(t *testing.T, object *unstructured.Unstructured, want verdict) {
-		status, message := argoHealth(t, object)
+		status, message := argoHealth(t, object, 14*time.Minute)
 		if status != want.argo || !strings.Contains(message, want.message) {
 			t.Errorf("got %s (%q), want %s with %q", status, message, want.argo, want.message)
 		}
@@ -88,8 +104,39 @@ func TestArgoCDWaitsForAnObjectWithoutAStatus(t *testing.T) {
 	for kind := range verdicts {
 		object := golden(t, kind)["new"]
 		delete(object.Object, "status")
-		if status, message := argoHealth(t, object); status != "Progressing" {
+		if status, message := argoHealth(t, object, 0); status != "Progressing" {
 			t.Errorf("%s: got %s (%q)", kind, status, message)
+		}
+	}
+}
+
+// A sync wave ends only on Healthy or Degraded. No commit can end a wait for the operator or for a deletion, and a Job has a deadline.
+func TestNoStateHoldsUpASyncForEver(t *testing.T) {
+	endsByItself := regexp.MustCompile(`/(new|.*-stale|deleting|running|retrying)$`)
+	forEachState(t, func(t *testing.T, object *unstructured.Unstructured, want verdict) {
+		expected := want.argo
+		if expected != "Healthy" && !endsByItself.MatchString(t.Name()) {
+			expected = "Degraded"
+		}
+		if status, message := argoHealth(t, object, 16*time.Minute); status != expected {
+			t.Errorf("got %s (%q), want %s", status, message, expected)
+		}
+	})
+}
+
+func TestTheManualsApplicationsRetryOnlyTheNewestCommit(t *testing.T) {
+	page := read(t, "../../../docs/integrations/gitops.md")
+	blocks := regexp.MustCompile("```yaml\n([^`]*\nkind: Application\n[^`]*)```").FindAllSubmatch(page, -1)
+	if len(blocks) != 2 {
+		t.Fatalf("the manual has %d Applications", len(blocks))
+	}
+	for _, block := range blocks {
+		var application map[string]any
+		if err := yaml.Unmarshal(block[1], &application); err != nil {
+			t.Fatal(err)
+		}
+		if refreshes, _, _ := unstructured.NestedBool(application, "spec", "syncPolicy", "retry", "refresh"); !refreshes {
+			t.Errorf("no retry.refresh in:\n%s", block[1])
 		}
 	}
 }
