@@ -170,7 +170,7 @@ mod tests {
             // A capital letter is the snapshot that does not fit, of a cluster that was restored from the snapshot 0.
             ("abbbC", 3, Some(1)),
             ("abccD", 3, Some(2)),
-            ("aaaB", 2, Some(1)),
+            ("aaaaB", 2, Some(1)),
             ("aaaB", 3, None),
             ("abcD", 1, None),
             ("abbbE", 3, None),

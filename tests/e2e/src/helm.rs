@@ -1,6 +1,6 @@
 //! Helm itself, in a scenario's namespace.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
 use tokio::process::Command;
@@ -36,15 +36,6 @@ impl Helm {
             release: release.to_owned(),
             chart: cx.world.bed.root().join(chart).display().to_string(),
             namespace: cx.namespace.clone(),
-        })
-    }
-
-    /// The same Helm, run through a new link.
-    pub(crate) fn renamed(&self, link: &Path) -> Result<Self> {
-        std::os::unix::fs::symlink(&self.program, link)?;
-        Ok(Self {
-            program: link.to_owned(),
-            ..self.clone()
         })
     }
 

@@ -1,4 +1,4 @@
-//! The chart under Kustomize, plain `kubectl apply`, and a Helm that changes its name.
+//! The chart under Kustomize, plain `kubectl apply`, and an installer that changes its name.
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -76,18 +76,27 @@ pub(super) async fn late_hook(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// Helm's field manager is the name of its program. That of Terraform's provider includes its version.
+/// The field manager of Terraform's Helm provider includes its version. Here the installation's manager is renamed instead.
 pub(super) async fn renamed_installer(cx: &Ctx) -> Result<()> {
     let mut release = Release::new(cx, &[]).await?;
-    let helm = Helm::of_version(cx, "3", "shop", PARENT).await?;
-    let folder = cx.scratch("providers")?;
-    release.helm = helm.renamed(&folder.join("terraform-provider-helm_v3.0.2_x5"))?;
+    release.helm = Helm::of_version(cx, "3", "shop", PARENT).await?;
     release.install().await?;
-    release.helm = helm.renamed(&folder.join("terraform-provider-helm_v3.1.0_x5"))?;
+    let read = "get statefulset shop-etcd --output jsonpath={.metadata.managedFields}";
+    let managers = cx.kubectl.run_line(read).await?;
+    let renamed = managers.replace(
+        r#""manager":"helm""#,
+        r#""manager":"terraform-provider-helm_v3.0.2_x5""#,
+    );
+    let patch = format!(r#"{{"metadata":{{"managedFields":{renamed}}}}}"#);
+    cx.kubectl
+        .run(&["patch", "statefulset", "shop-etcd", "--type=merge", "--patch", &patch])
+        .await?;
     release.upgrade(FLAG, 3).await?;
-    let managers = "get statefulset shop-etcd --output jsonpath={.metadata.managedFields[*].manager}";
-    let managers = cx.kubectl.run_line(managers).await?;
-    ensure!(managers.contains("v3.0.2") && managers.contains("v3.1.0"), "{managers}");
+    let managers = cx.kubectl.run_line(read).await?;
+    ensure!(
+        managers.contains("v3.0.2") && managers.contains(r#""helm""#),
+        "{managers}"
+    );
     steps::cut_off(&release.cluster, 0).await?;
     until("seat 0 to be unready", secs(60), async || {
         ensure!(!release.cluster.pod(0).await?.ready, "it is ready");
