@@ -11,6 +11,7 @@ use super::defaults;
 use crate::pod::environment::Reader;
 use crate::pod::etcd_image;
 use crate::socket::protocol::{RestoreOrder, StartOrder};
+use crate::volume::copies::delete_copies;
 
 /// The names of the programs that the image of `etcd` lacks.
 pub(super) fn missing(etcd: &Path) -> Vec<String> {
@@ -30,6 +31,8 @@ pub(super) fn spawn(etcd: &Path, order: &StartOrder) -> io::Result<Child> {
     if let Some(restore) = &order.restore {
         return run(&mut etcdutl(etcd, restore)?);
     }
+    // etcd 3.7 keeps the copy of an interrupted defragmentation, which would pass for one in progress.
+    delete_copies(&order.data_dir);
     let mut command = command(etcd, &order.args);
     if order.learner_places > 1 {
         // etcd 3.5 allows only one learner. It would reject the flag, but only warns about the variable.

@@ -6,13 +6,14 @@ use std::time::SystemTime;
 
 /// The prefix of the copy's file name in all etcd releases. The rest is random.
 const COPY: &str = "db.tmp";
+const FOLDER: &str = "member/snap";
 
 /// The name, size and mtime of each temporary copy of the database. An mtime is never compared with a clock.
 pub(crate) type Copies = Vec<(OsString, u64, Option<SystemTime>)>;
 
 /// Lists the copies in a data directory, and skips unreadable entries.
 pub(crate) fn copies(data_dir: &Path) -> Copies {
-    let entries = std::fs::read_dir(data_dir.join("member/snap")).into_iter().flatten();
+    let entries = std::fs::read_dir(data_dir.join(FOLDER)).into_iter().flatten();
     let copies = entries.flatten().filter_map(|entry| {
         let name = entry.file_name();
         let found = entry.metadata().ok()?;
@@ -30,4 +31,14 @@ pub(crate) fn copy_bytes(data_dir: &Path) -> Option<u64> {
         .into_iter()
         .map(|(_, bytes, _)| bytes)
         .reduce(u64::saturating_add)
+}
+
+/// Deletes the copies. No etcd may be running.
+pub(crate) fn delete_copies(data_dir: &Path) {
+    for (name, ..) in copies(data_dir) {
+        let path = data_dir.join(FOLDER).join(name);
+        if let Err(error) = std::fs::remove_file(&path) {
+            tracing::warn!(%error, "cannot delete {}", path.display());
+        }
+    }
 }

@@ -1,6 +1,6 @@
 //! Tells a busy etcd from a stuck one, by readings of its progress.
 //!
-//! A busy etcd may leave the Service, but nothing kills it. The rule for a sick member and the liveness probe each keep a [`Meter`].
+//! A busy etcd may leave the Service. The liveness probe spares it, and so does the rule for a sick member for a minute. Each keeps a [`Meter`].
 //! The seat's status names the [`Work`], and the other agents read from its report that the member is busy.
 
 use std::time::Duration;
@@ -101,9 +101,15 @@ impl Meter {
     #[must_use]
     pub fn progress(&self, now: Time) -> Option<(Time, Work)> {
         match self.long_work {
-            Some(work) if !self.stands_still(now) => Some((now, work)),
+            Some(work) if self.has_long_work(now) => Some((now, work)),
             _ => self.progress,
         }
+    }
+
+    /// Whether etcd is in the middle of a defragmentation or of the leader's snapshot, which a restart would throw away.
+    #[must_use]
+    pub fn has_long_work(&self, now: Time) -> bool {
+        self.long_work.is_some() && !self.stands_still(now)
     }
 
     /// Whether etcd may only be short of CPU or of disk time, according to the last reading.

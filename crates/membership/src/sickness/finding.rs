@@ -48,6 +48,10 @@ impl Finding {
                 Reason::CannotServe,
                 "etcd completes no linearizable read; it is not known whether the other voters serve".into(),
             ),
+            (Self::Stuck, Some(Reason::Defragmenting)) => (
+                Reason::CannotServe,
+                "etcd was restarted for a defragmentation, but makes no progress; check its log".into(),
+            ),
             (Self::Alone { has_leader }, Some(Reason::Serving | Reason::NoQuorum)) => {
                 let cause = if *has_leader {
                     "etcd is stuck or overloaded; check its log, its CPU and its disk"
@@ -71,8 +75,9 @@ fn of_work(work: Work, decided: Reason) -> Option<(Reason, String)> {
         Work::ReadingDisk => (Reason::EtcdNotAnswering, "reading its database from the disk"),
     };
     let says_more = match decided {
-        Reason::EtcdNotAnswering => true,
-        Reason::Serving => reason != Reason::EtcdNotAnswering,
+        Reason::EtcdNotAnswering | Reason::Serving => true,
+        // While the snapshot arrives, that message says how much of it has.
+        Reason::EtcdStarting => work == Work::LoadingSnapshot,
         // Only a leader sends a snapshot.
         Reason::NoQuorum => reason == Reason::CatchingUp,
         _ => false,
@@ -115,8 +120,13 @@ pub(super) fn of_member(incident: &Incident, signs: &Signs, now: Time) -> Option
     let proof = signs
         .proof
         .and_then(|proof| incident.proof(signs, proof.lifetime(incident.since), now));
+    let has_leader = signs.leaderless_since.is_none();
+    let is_cut_off = proof.is_some() && !has_leader;
+    // No client waits for such a member, and its start takes time.
+    if signs.is_defragmenting && !is_cut_off {
+        return incident.stands_still(now).then_some(Finding::Stuck);
+    }
     if proof.is_some() {
-        let has_leader = signs.leaderless_since.is_none();
         return (stuck_for >= TIME_TO_WITHDRAW).then_some(Finding::Alone { has_leader });
     }
     let outlasts_election = stuck_for >= ELECTION_TIME + signs.election_slack;

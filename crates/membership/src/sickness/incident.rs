@@ -5,8 +5,8 @@ use std::time::Duration;
 use super::{Others, Proof, Signs, Step};
 use crate::busy::{Meter, Vitals, Work};
 use crate::timing::{
-    ELECTION_TIME, FRESHNESS, LONGEST_CONFIRMATION, TIME_TO_CONFIRM_SICKNESS, TIME_TO_PASS_LOAD, TIME_TO_STALL,
-    TIME_TO_WITHDRAW,
+    ELECTION_TIME, FRESHNESS, LONGEST_BUSY_TIME, LONGEST_CONFIRMATION, TIME_TO_CONFIRM_SICKNESS, TIME_TO_PASS_LOAD,
+    TIME_TO_STALL, TIME_TO_WITHDRAW,
 };
 use crate::types::Time;
 
@@ -19,6 +19,11 @@ pub(super) struct Incident {
     /// The start of the incident, or the last sign of progress.
     pub(super) stuck_since: Time,
     meter: Meter,
+    /// How long its clients have waited, without the time of long work, and when that was last counted.
+    waited: Duration,
+    counted_at: Time,
+    /// Whether only that wait justifies a restart, because the member is busy or may be.
+    is_overdue: bool,
     /// Whether the disk hung at the previous call.
     disk_hung: bool,
     /// Whether the readings rule out that etcd only needs more CPU or disk time.
@@ -38,6 +43,7 @@ impl Incident {
         Self {
             since,
             stuck_since: since,
+            counted_at: since,
             ..Self::default()
         }
     }
@@ -46,7 +52,11 @@ impl Incident {
         let vitals = signs
             .vitals
             .filter(|vitals| vitals.at >= self.since && now.since(vitals.at) <= FRESHNESS);
-        self.note_progress(signs, vitals, now);
+        self.note_vitals(signs, vitals, now);
+        // The last part of the minute is for the two proofs, which may be that far apart.
+        let is_out_of_time = self.waited >= LONGEST_BUSY_TIME - LONGEST_CONFIRMATION + signs.election_slack;
+        let has_no_excuse = is_out_of_time && vitals.is_some() && !self.meter.has_long_work(now);
+        self.note_progress(signs, has_no_excuse, now);
         // This needs no response from the pod, which may be slow on a busy node.
         let is_relayed = self.proof(signs, PROOF_GAP, now).is_some_and(|proof| proof.is_relayed);
         let is_cut_off = is_relayed && signs.leaderless_since.is_some();
@@ -66,14 +76,22 @@ impl Incident {
         // Another member's clients can cause neither a partition nor a disk that stays hung.
         let has_own_fault = is_cut_off || signs.disk.pending_for(now) >= TIME_TO_STALL;
         self.is_inherited = follows_restart && !has_own_fault;
+        self.is_overdue = has_no_excuse && (self.is_overdue || !self.is_blocked || self.is_inherited);
     }
 
-    fn note_progress(&mut self, signs: &Signs, vitals: Option<Vitals>, now: Time) {
+    fn note_vitals(&mut self, signs: &Signs, vitals: Option<Vitals>, now: Time) {
         if !signs.is_running {
             self.meter = Meter::default();
         } else if let Some(vitals) = vitals {
             self.meter.note(vitals);
         }
+        if signs.has_started && !self.meter.has_long_work(now) {
+            self.waited += now.since(self.counted_at);
+        }
+        self.counted_at = now;
+    }
+
+    fn note_progress(&mut self, signs: &Signs, has_no_excuse: bool, now: Time) {
         let disk_hangs = signs.disk.hangs(now);
         let disk_is_back = self.disk_hung && !disk_hangs;
         self.disk_hung = disk_hangs;
@@ -84,7 +102,12 @@ impl Incident {
             Some((at, _)) => at,
             None => return,
         };
-        if signs.has_started && progress_at > self.stuck_since {
+        if !signs.has_started || progress_at <= self.stuck_since {
+            return;
+        }
+        if has_no_excuse {
+            self.is_overdue = true;
+        } else {
             self.stuck_since = progress_at;
             self.shared_for = None;
         }
@@ -97,7 +120,14 @@ impl Incident {
     }
 
     pub(super) fn is_curable(&self) -> bool {
-        self.is_blocked && !self.has_restarted && !self.is_inherited
+        let is_stuck = self.is_blocked && !self.is_inherited;
+        (is_stuck || self.is_overdue) && !self.has_restarted
+    }
+
+    /// Whether etcd has shown neither progress nor activity for a minute.
+    pub(super) fn stands_still(&self, now: Time) -> bool {
+        let progress_at = self.meter.progress(now).map_or(self.since, |(at, _)| at);
+        now.since(progress_at) >= LONGEST_BUSY_TIME && !self.meter.is_active(now)
     }
 
     /// The last proof, if it is newer than the trouble and no older than `lifetime`.
@@ -125,7 +155,8 @@ impl Incident {
         // Members do not all recover at the same moment. After a partition, TCP's backoff can last almost as long again.
         let outage = self.shared_for?.saturating_sub(ELECTION_TIME + signs.election_slack);
         let confirmation = outage.clamp(TIME_TO_CONFIRM_SICKNESS, LONGEST_CONFIRMATION);
-        if now.since(withdrawn_at) < confirmation || proof.asked_at < withdrawn_at {
+        let has_time_left = self.is_overdue && self.waited < LONGEST_BUSY_TIME + signs.election_slack;
+        if now.since(withdrawn_at) < confirmation || proof.asked_at < withdrawn_at || has_time_left {
             return None;
         }
         let disk_hangs = signs.disk.hangs(now);

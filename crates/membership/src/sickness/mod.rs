@@ -8,8 +8,9 @@
 //!                                                first proof               second proof
 //! ```
 //!
-//! The two proofs enclose a time in which the others served and this member did not. A [busy](crate::busy) member is not sick: a
-//! restart would only add to its work, or pass its load on. A disk gets 10 s, because a restart would outlast a shorter pause.
+//! The two proofs enclose a time in which the others served and this member did not. A disk gets 10 s, because a restart would
+//! outlast a shorter pause. A [busy](crate::busy) member gets a minute, because a restart adds to its work, or passes its load on. The
+//! time of a defragmentation or of the leader's snapshot does not count, because a restart would throw that work away.
 //!
 //! The rule changes neither the membership nor the volume, and to [`decide`](crate::decide()) the restart is a crash of etcd. It
 //! is a function of its own because the agent must keep calling it while the volume hangs.

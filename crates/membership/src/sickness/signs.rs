@@ -13,6 +13,8 @@ use crate::types::{BirthPhase, Defragmentation, Launcher, Observed, Time};
 pub struct Signs {
     /// Whether the policy permits a restart, the member may have clients, and it is not about to stop anyway.
     pub may_restart: bool,
+    /// Whether the member has let its clients go for a defragmentation.
+    pub is_defragmenting: bool,
     /// Whether etcd's process runs.
     pub is_running: bool,
     /// Whether this run of etcd has responded to a client as a voter. Until then it is starting, and has no clients.
@@ -91,8 +93,8 @@ impl Signs {
         self.is_running = observed.launcher == Launcher::Running;
         self.election_slack = observed.election_slack;
         let stops_anyway = observed.container_ends || observed.disk.tombstone.is_some();
-        let has_clients = !observed.defragmentation.is_some_and(Defragmentation::is_under_way);
-        self.may_restart = is_enabled && has_clients && !stops_anyway;
+        self.is_defragmenting = observed.defragmentation.is_some_and(Defragmentation::is_under_way);
+        self.may_restart = is_enabled && !self.is_defragmenting && !stops_anyway;
         self.leaderless_since = observed.leaderless_since;
         let own = observed.disk.wal;
         // A seat reads the record all through an outage, and hardly ever while it serves.

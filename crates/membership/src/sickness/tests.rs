@@ -148,8 +148,60 @@ fn work_that_shows_no_progress_is_an_excuse_for_five_minutes() {
         _ => vitals(signs).counters = None,
     });
     let deadlocked = restarts(|signs, _| counters(signs).long_work = Some(Work::LoadingSnapshot));
-    let spinning = restarts(|signs, _| process(signs).is_active = true);
-    assert_eq!([silent, deadlocked, spinning], [[332_750], [332_750], [302_000]]);
+    assert_eq!([silent, deadlocked], [[332_750], [332_750]]);
+}
+
+type Change = fn(&mut Signs, u64);
+
+#[test]
+fn a_busy_member_lets_its_clients_go_after_a_minute_and_only_once() {
+    let cases: [(&str, Change); 7] = [
+        ("catching up", |signs, millis| counters(signs).applied = millis / 4_500),
+        ("one long batch", |signs, millis| counters(signs).commits = millis),
+        ("a cold cache", |signs, millis| process(signs).page_reads = millis),
+        ("spinning", |signs, _| process(signs).is_active = true),
+        ("mostly starved", |signs, millis| {
+            process(signs).is_active = millis % 3_000 < 1_500;
+        }),
+        ("a starved launcher", |signs, _| vitals(signs).process = None),
+        ("another member's clients", |signs, _| {
+            signs.other_restarts = vec![Time(START - 3_000)]
+        }),
+    ];
+    for (name, change) in cases {
+        let times = restarts(change);
+        assert!(matches!(times[..], [60_000..=61_000]), "{name}: {times:?}");
+    }
+}
+
+#[test]
+fn a_busy_member_needs_the_same_proofs() {
+    let with_proofs_from = |first: u64| {
+        restarts(|signs, millis| {
+            counters(signs).commits = millis;
+            if millis < first {
+                signs.proof = None;
+            }
+        })
+    };
+    assert_eq!(with_proofs_from(55_000), [85_000]);
+    assert_eq!(with_proofs_from(u64::MAX), [0; 0]);
+}
+
+#[test]
+fn the_minute_does_not_count_work_that_a_restart_would_throw_away() {
+    let between_snapshots = |is_receiving: fn(u64) -> bool| {
+        restarts(|signs, millis| {
+            counters(signs).commits = millis;
+            counters(signs).long_work = is_receiving(millis).then_some(Work::ReceivingSnapshot);
+        })
+    };
+    let after_one = between_snapshots(|millis| (20_000..200_000).contains(&millis));
+    assert!(matches!(after_one[..], [240_000..=245_000]), "{after_one:?}");
+    let [between_many] = between_snapshots(|millis| millis % 100_000 >= 40_000)[..] else {
+        panic!("not one restart");
+    };
+    assert!((120_000..140_000).contains(&between_many), "{between_many}");
 }
 
 #[test]
@@ -166,8 +218,7 @@ fn a_member_without_a_leader_and_without_peers_needs_no_examination() {
 
 #[test]
 fn nothing_is_restarted_without_need_or_without_proof() {
-    type Change = fn(&mut Signs, u64);
-    let cases: [(&str, Change); 19] = [
+    let cases: [(&str, Change); 13] = [
         ("turned off", |signs, _| signs.may_restart = false),
         ("starting", |signs, _| {
             (signs.has_started, signs.leaderless_since) = (false, Some(at(0)))
@@ -185,9 +236,6 @@ fn nothing_is_restarted_without_need_or_without_proof() {
         ("slow reads", |signs, millis| {
             signs.unserved_since = Some(at(millis - millis % 4_500))
         }),
-        ("catching up", |signs, millis| counters(signs).applied = millis / 4_500),
-        ("one long batch", |signs, millis| counters(signs).commits = millis),
-        ("a cold cache", |signs, millis| process(signs).page_reads = millis),
         ("receiving a snapshot", |signs, _| {
             counters(signs).long_work = Some(Work::ReceivingSnapshot)
         }),
@@ -202,15 +250,7 @@ fn nothing_is_restarted_without_need_or_without_proof() {
             vitals(signs).counters = None;
             vitals(signs).copy_bytes = Some(millis / 240_000);
         }),
-        ("mostly starved", |signs, millis| {
-            process(signs).is_active = millis % 3_000 < 1_500;
-            counters(signs).applied = millis / 240_000;
-        }),
-        ("a starved launcher", |signs, _| vitals(signs).process = None),
         ("never examined", |signs, _| signs.vitals = None),
-        ("another member's clients", |signs, _| {
-            signs.other_restarts = vec![Time(START - 3_000)]
-        }),
     ];
     for (name, change) in cases {
         assert_eq!(restarts(change), [0; 0], "{name}");
@@ -271,7 +311,7 @@ fn delayed_messages_of_the_old_leader_do_not_shorten_that_time() {
         })
     };
     assert_eq!(delivered_at(45_000), [80_000], "before the others serve");
-    assert_eq!(delivered_at(55_000), [88_000], "after they serve");
+    assert_eq!(delivered_at(55_000), [80_000], "after they serve");
 }
 
 #[test]
@@ -357,6 +397,24 @@ fn the_status_names_the_work_of_a_busy_member() {
         from_a_minute(Reason::NoQuorum, Work::LoadingSnapshot),
         Some((60_000, Reason::CatchingUp))
     );
+    assert_eq!(
+        from_a_minute(Reason::EtcdStarting, Work::LoadingSnapshot),
+        Some((60_000, Reason::CatchingUp))
+    );
+    let backlog = reports(Reason::Serving, |signs, millis| counters(signs).commits = millis);
+    assert_eq!(backlog, [(250, Reason::EtcdNotAnswering)]);
+}
+
+#[test]
+fn a_defragmentation_explains_a_member_only_while_that_makes_progress() {
+    let until = |end: u64| {
+        reports(Reason::Defragmenting, |signs, millis| {
+            (signs.is_defragmenting, signs.may_restart) = (true, false);
+            counters(signs).commits = millis.min(end);
+        })
+    };
+    assert_eq!(until(10_000), [(70_000, Reason::CannotServe)]);
+    assert_eq!(until(u64::MAX), []);
 }
 
 #[test]

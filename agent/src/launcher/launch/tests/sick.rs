@@ -20,3 +20,16 @@ async fn a_sick_etcd_is_killed_unless_its_disk_hangs_and_the_container_stays() {
         assert_eq!(pod.status().await, 3);
     }
 }
+
+#[tokio::test]
+async fn the_copy_of_an_interrupted_defragmentation_is_deleted_before_etcd_starts() {
+    let pod = Pod::new();
+    let agent = pod.agent();
+    let folder = pod.data().join("member/snap");
+    std::fs::create_dir_all(&folder).unwrap();
+    for name in ["db", "db.tmp.123"] {
+        std::fs::write(folder.join(name), "x").unwrap();
+    }
+    pod.start_with_trap(&agent, "exit 0").await;
+    assert!(folder.join("db").exists() && !folder.join("db.tmp.123").exists());
+}

@@ -1,4 +1,4 @@
-//! Followers that are busy, or whose disks pause, are not killed. Each scenario checks that its trouble took effect.
+//! Followers that are busy, or whose disks pause, are not killed, unless their clients wait for a minute. Each scenario checks that its trouble took effect.
 
 use std::time::{Duration, Instant};
 
@@ -13,8 +13,10 @@ use tokio::time::sleep;
 use crate::cgroup::Cgroup;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::go_client::{member_urls, service_url};
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::many_keys::{fill, metric};
+use crate::scenarios::shared::steady::{Group, Load, Request};
 use crate::scenarios::shared::steps::{cut_off, etcd_of};
 use crate::wait::{secs, until, until_every};
 use crate::{agent, sick};
@@ -35,6 +37,13 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         backlog
     )
     .alone(),
+    scenario!(
+        Hard,
+        "busy-for-ever",
+        "a follower with a slow disk falls ever further behind: its status names the work, and its clients are back within 80 s",
+        ever_further_behind
+    )
+    .needs(&[Tool::ClientLoad]),
     scenario!(
         Hard,
         "busy-snapshot",
@@ -156,6 +165,52 @@ async fn backlog(cx: &Ctx) -> Result<()> {
         outlasted_the_rule(cx, "catching up", start)
     })
     .await
+}
+
+async fn ever_further_behind(cx: &Ctx) -> Result<()> {
+    let cluster = create(cx, json!({})).await?;
+    let members = member_urls(&cluster, 0..3);
+    // The Service gives each client one member, so some get the slow one.
+    let clients = [Group::of("Service", 20, &[service_url(&cluster)], 1, Request::Put)];
+    let mut load = Load::start(&cluster, &clients, 2, &members[..1]).await?;
+    let (ip, pod) = (cluster.pod(1).await?.ip.context("no address")?, cluster.path(1));
+    cx.fault_at_end(&format!("fast-disk {pod} etcd"));
+    cx.fault(&format!("slow-disk {pod} etcd 100")).await?;
+    let mut client = connect(&cluster.address(0).await?).await?;
+    let revocations = async {
+        let mut ticks = tokio::time::interval(Duration::from_millis(50));
+        loop {
+            ticks.tick().await;
+            let lease = client.lease_grant(60, None).await?.id();
+            client.lease_revoke(lease).await?;
+        }
+    };
+    let restart = async {
+        until("the status to name the work", secs(40), async || {
+            let report = agent::status(&ip).await?;
+            ensure!(report["why"].to_string().contains("applying a backlog"), "{report}");
+            Ok(())
+        })
+        .await?;
+        until("the restart", secs(120), async || {
+            ensure!(sick::restarts(&cluster, 1).await? == 1, "not yet");
+            Ok(())
+        })
+        .await?;
+        sleep(secs(15)).await;
+        load.report().await
+    };
+    let report = tokio::select! {
+        report = restart => report?,
+        result = revocations => return result,
+    };
+    cx.note(format!("the longest pause was {:.1} s", report.pause()));
+    let has_ended = report
+        .groups
+        .iter()
+        .all(|group| group.stalls.ongoing == 0 && group.silences.ongoing == 0);
+    ensure!(has_ended && (50.0..80.0).contains(&report.pause()), "{report:?}");
+    load.verify(cx).await
 }
 
 async fn snapshot(cx: &Ctx) -> Result<()> {
