@@ -15,6 +15,7 @@ use kube::core::object::Object;
 use kube::{Api, ResourceExt};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::chart::is_of_chart;
+use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::names::{CLUSTER_LABEL, selector_text};
 use muster_api::values::flags::limits::QUOTA;
@@ -43,6 +44,8 @@ pub(crate) struct SpecPart {
     pub(crate) revision_scale: Option<String>,
     #[serde(default)]
     pub(crate) etcd_options: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) early_compaction: Option<EarlyCompaction>,
     #[serde(default)]
     pub(crate) storage: StoragePart,
     pub(crate) bootstrap: Option<BootstrapPart>,

@@ -8,6 +8,7 @@ use anyhow::Result;
 use futures::future::join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::ResourceExt as _;
+use muster_api::crd::compaction::EarlyCompaction;
 use muster_api::crd::status::{Quorum, SeatStatus};
 use muster_api::protocol::names::AGENT_PORT;
 use muster_api::protocol::status_report::CLUSTER_PATH;
@@ -142,6 +143,7 @@ fn spec(set: &StatefulSet) -> SpecPart {
     let is_ephemeral = spec.volume_claim_templates.unwrap_or_default().is_empty();
     SpecPart {
         is_release: true,
+        early_compaction: Some(EarlyCompaction::of(set)),
         size: spec.replicas.unwrap_or(1),
         etcd_options: options
             .and_then(|text| serde_json::from_str(&text).ok())

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use etcd_client::{Client, GetOptions};
+use muster_membership::MemberId;
 
 use super::{Etcd, Failure};
 
@@ -18,6 +19,15 @@ impl Etcd {
     pub(crate) async fn defragment(&self, url: &str) -> Result<(), Failure> {
         let defragment = |mut client: Client| async move { client.defragment().await };
         self.ask(url, DEFRAGMENTATION_TIMEOUT, defragment).await.map(drop)
+    }
+
+    /// Transfers leadership from the local member while it is being defragmented. That cannot confirm its cluster first.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub(crate) async fn move_blocked_leader(&self, url: &str, to: MemberId, within: Duration) -> Result<(), Failure> {
+        let transfer = |mut client: Client| async move { client.move_leader(to.0).await };
+        self.ask(url, within, transfer).await.map(drop)
     }
 
     /// Brings a member's bytes in use up to date while it refuses writes. `Hash` changes no data, and commits first.

@@ -27,6 +27,7 @@ struct Encoded {
 fn encode(message: &RaftMessage) -> Vec<u8> {
     let kind = match message.kind {
         MessageKind::StepDown => 4,
+        MessageKind::Transfer => 13,
         MessageKind::Campaign => 14,
     };
     Encoded {
@@ -123,6 +124,7 @@ mod tests {
             })
         };
         assert_eq!(bytes(MessageKind::StepDown), b"\x08\x04\x10\x01\x18\xac\x02\x20\x07");
+        assert_eq!(bytes(MessageKind::Transfer), b"\x08\x0d\x10\x01\x18\xac\x02\x20\x07");
         assert_eq!(bytes(MessageKind::Campaign), b"\x08\x0e\x10\x01\x18\xac\x02\x20\x07");
     }
 }

@@ -23,6 +23,17 @@ use super::votes::Votes;
 /// # Errors
 /// The first reason against the change.
 pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
+    check(names, found, change).map_err(|refusal| match found.defragmenting() {
+        // The member returns by itself, and the cure for a failing one would delete its pod.
+        Some(seat) if refusal.kind == Unhealthy => Unhealthy.because(format!(
+            "{} is being defragmented. Try again when the defragmentation of all members has ended",
+            names.pod(seat)
+        )),
+        _ => refusal,
+    })
+}
+
+fn check(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
     // This comes first, so that it is known before the other chart's StatefulSet is deleted.
     if found.lockout == Some(Lockout::LosesSecret) {
         return Err(Lockout::LosesSecret.refusal(names));

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use clap::Args;
-use muster_api::Names;
 use muster_api::gate::{PodFacts, PvcFacts};
 use muster_api::protocol::birth::{BirthRecord, Founding};
 use muster_api::protocol::status_report::{Quorum, SeatPhase, StatusReport};
 use muster_api::values::version::Version;
+use muster_api::{Names, Reason};
 
 use super::volumes::PvcSpec;
 use crate::pod::root_password::REJECTED;
@@ -184,6 +184,20 @@ impl Found {
     pub(super) fn serves(&self, seat: u32) -> bool {
         let is_up = |pod: &FoundPod| pod.facts.ready && !pod.facts.terminating && pod.has_leader();
         self.pods.get(&seat).is_some_and(|pod| is_up(pod) && pod.votes())
+    }
+
+    /// The seat that does not serve because it is being defragmented.
+    pub(super) fn defragmenting(&self) -> Option<u32> {
+        let says_so = |pod: &FoundPod| {
+            pod.report
+                .iter()
+                .any(|report| report.reason == Reason::Defragmenting.name())
+        };
+        let (seat, _) = self
+            .pods
+            .iter()
+            .find(|(seat, pod)| says_so(pod) && !self.serves(**seat))?;
+        Some(*seat)
     }
 
     pub(super) fn serving(&self) -> impl Iterator<Item = &FoundPod> {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
+use muster_api::crd::compaction::{compacts_only_periodically, outgrows_quota_after_restart};
 use muster_api::crd::defragmentation::moves_clients_first;
 use muster_api::crd::status::Role;
 use muster_api::values::version::defragmentation_defect;
@@ -15,6 +16,7 @@ use muster_membership::transferee::{self, Transferee};
 
 use super::promote_leader::{hand_on, leader};
 use crate::alarm::{NOSPACE, raised};
+use crate::etcd::EndpointStatus;
 use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look, look_until};
 use crate::output::tell;
@@ -34,7 +36,7 @@ const MOST_LAG: u64 = 1_000;
 /// Defragment all members, one at a time, the leader last
 ///
 /// A member serves no requests during its defragmentation. With three or more members and over 128 MiB in use, it first moves
-/// its clients to the others by restarting etcd. A single-member cluster is unavailable meanwhile.
+/// its clients to the others by restarting etcd, and is skipped if that would free less than a tenth of its file. A single-member cluster is unavailable meanwhile.
 /// The command refuses to run while a member is down, joining or lagging, unless the database is full: then a quorum is enough.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -47,6 +49,9 @@ pub(crate) struct DefragArguments {
     /// Defragment even if this etcd version has a bug that can corrupt data
     #[arg(long)]
     force: bool,
+    /// Also restart and defragment members that seem to have little free space
+    #[arg(long)]
+    all: bool,
 }
 
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> Result<()> {
@@ -69,6 +74,9 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
     for seat in look.detail.seats.iter().filter(|seat| !is_included(seat)) {
         tell(&format!("{}: skipped, because it is not a ready voter", seat.name));
     }
+    if only.is_none() {
+        warn_of_history(&look);
+    }
     let mut left: Vec<String> = look
         .detail
         .seats
@@ -78,7 +86,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
         .collect();
     while !left.is_empty() {
         let stopped = |left: &[String]| format!("stopped before defragmenting {}", left.join(", "));
-        let seat = defragment_next(kubernetes, &look, &left, only.is_some())
+        let seat = defragment_next(kubernetes, &look, &left, only.is_some(), arguments.all)
             .await
             .with_context(|| stopped(&left))?;
         left.retain(|other| *other != seat);
@@ -91,6 +99,57 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
         })?;
     }
     Ok(())
+}
+
+/// Warns if the restarts can fill the database. The automatic defragmentation would wait instead.
+fn warn_of_history(look: &ClusterLook) {
+    let spec = &look.cluster.spec;
+    let members = look.detail.seats.iter().filter_map(|seat| seat.etcd.as_ref());
+    let used = members.map(|member| member.database_bytes_in_use).max().unwrap_or(0);
+    let restarts = moves_clients_first(look.detail.seats.len(), used, false);
+    let is_postponed = compacts_only_periodically(&spec.etcd_options, spec.early_compaction.unwrap_or_default());
+    if restarts && is_postponed && outgrows_quota_after_restart(used, spec.quota()) {
+        tell(&format!(
+            "Warning: the restarts postpone etcd's next compaction by up to a whole retention. The {} in use can double meanwhile, \
+             and the quota is {}. If the database nears it, run `etcdctl compact`.",
+            bytes(used),
+            bytes(spec.quota())
+        ));
+    }
+}
+
+/// Says what goes on without the plugin if the command is interrupted, which drops this value.
+struct InterruptionNote(Option<String>);
+
+impl Drop for InterruptionNote {
+    fn drop(&mut self) {
+        if let Some(note) = &self.0 {
+            tell(note);
+        }
+    }
+}
+
+/// Has the agent of `seat` defragment its member. Returns false if the agent is too old for that.
+async fn without_clients(kubernetes: &ApiAccess, seat: &str, left: &[String]) -> Result<bool> {
+    tell(&format!(
+        "{seat}: moving its clients to the other members, and defragmenting"
+    ));
+    let rest = if left.len() > 1 {
+        " Run this command again afterwards for the other members."
+    } else {
+        ""
+    };
+    let mut note = InterruptionNote(Some(format!(
+        "{seat}: its agent finishes the defragmentation, and the pod is not ready until then. Do not stop another member meanwhile.{rest}"
+    )));
+    let result = defragment_without_clients(kubernetes, seat).await;
+    note.0 = None;
+    result
+}
+
+/// Whether a defragmentation would free a tenth of the member's file.
+fn is_worth_restart(member: &EndpointStatus) -> bool {
+    member.database_bytes_in_use <= member.database_bytes / 10 * 9
 }
 
 /// The ready voters, if they are a quorum and the database is full. Waiting for the others would only keep writes refused.
@@ -106,16 +165,27 @@ fn quorum_if_full(look: &ClusterLook) -> Option<Vec<String>> {
 }
 
 /// Defragments one of the members that are `left`, and returns its name. The leader goes last, after a leadership transfer.
-async fn defragment_next(kubernetes: &ApiAccess, look: &ClusterLook, left: &[String], is_full: bool) -> Result<String> {
+async fn defragment_next(
+    kubernetes: &ApiAccess,
+    look: &ClusterLook,
+    left: &[String],
+    is_full: bool,
+    all: bool,
+) -> Result<String> {
     let leads = &leader(look)?.name;
     let seat = left.iter().find(|seat| *seat != leads).unwrap_or(leads);
     let before = crate::etcd::figures(kubernetes, seat).await?;
     let mut is_done = false;
     if moves_clients_first(look.detail.seats.len(), before.database_bytes_in_use, is_full) {
-        tell(&format!(
-            "{seat}: moving its clients to the other members, and defragmenting"
-        ));
-        is_done = defragment_without_clients(kubernetes, seat).await?;
+        if !all && !is_worth_restart(&before) {
+            tell(&format!(
+                "{seat}: skipped, because {} of its {} are in use. Pass --all to restart and defragment it anyway",
+                bytes(before.database_bytes_in_use),
+                bytes(before.database_bytes)
+            ));
+            return Ok(seat.clone());
+        }
+        is_done = without_clients(kubernetes, seat, left).await?;
         if !is_done {
             tell(&format!(
                 "{seat}: its agent is too old to move the clients, so they have to wait"

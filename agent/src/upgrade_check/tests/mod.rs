@@ -273,6 +273,21 @@ fn an_unhealthy_cluster_takes_only_changes_that_keep_its_quorum() {
 }
 
 #[test]
+fn a_member_that_is_being_defragmented_is_waited_for_and_not_repaired() {
+    let case = || {
+        healthy(3).with(|found, _| {
+            let pod = found.pods.get_mut(&0).unwrap();
+            (pod.facts.ready, pod.is_available) = (false, false);
+            pod.report.as_mut().unwrap().reason = "Defragmenting".into();
+        })
+    };
+    case()
+        .rolling()
+        .expect_refusal("of all members has ended\", cure: None");
+    case().passes();
+}
+
+#[test]
 fn a_rollout_that_stalled_at_its_first_pod_can_be_corrected() {
     healthy(3).replaced(2).down(2).rolling().passes();
     healthy(3).ephemeral().replaced(2).down(2).rolling().passes();

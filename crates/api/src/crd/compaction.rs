@@ -18,6 +18,24 @@ pub fn has_default_compaction(options: &[String]) -> bool {
     !options.iter().any(differs)
 }
 
+/// Whether nothing but etcd's periodic compaction frees space, in a cluster with these etcd options.
+#[must_use]
+pub fn compacts_only_periodically(options: &[String], early: EarlyCompaction) -> bool {
+    let value = |flag: &str| options.iter().rev().find_map(|option| option.strip_prefix(flag));
+    let is_default = has_default_compaction(options);
+    let is_periodic = value("--auto-compaction-mode=").is_none_or(|mode| mode == "periodic");
+    let has_retention =
+        value("--auto-compaction-retention=").is_some_and(|time| time.contains(|digit| ('1'..='9').contains(&digit)));
+    is_periodic && (is_default || has_retention) && !early.is_on(is_default)
+}
+
+/// Whether such a cluster could fill 90% of its quota after a restart of all members. etcd then waits for a whole retention before it
+/// compacts, so the history can double.
+#[must_use]
+pub fn outgrows_quota_after_restart(bytes_in_use: u64, quota: u64) -> bool {
+    bytes_in_use > quota / 100 * 45
+}
+
 /// Whether the agents compact before history fills the database.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum EarlyCompaction {
@@ -73,6 +91,30 @@ mod tests {
         assert!(applies("--auto-compaction-mode=periodic"));
         assert!(!applies("--auto-compaction-mode=revision"));
         assert!(!applies("--auto-compaction-retention=0"));
+    }
+
+    #[test]
+    fn a_restart_postpones_only_a_periodic_compaction_without_an_early_one() {
+        use EarlyCompaction::{Auto, Disabled, Enabled};
+        for (options, early, expected) in [
+            ("", Auto, false),
+            ("", Disabled, true),
+            ("--auto-compaction-retention=24h", Auto, true),
+            ("--auto-compaction-retention=24", Enabled, false),
+            ("--auto-compaction-retention=0s", Auto, false),
+            (
+                "--auto-compaction-mode=revision --auto-compaction-retention=1000",
+                Auto,
+                false,
+            ),
+        ] {
+            let list: Vec<_> = options.split_whitespace().map(str::to_owned).collect();
+            assert_eq!(
+                compacts_only_periodically(&list, early),
+                expected,
+                "{options} {early:?}"
+            );
+        }
     }
 
     #[test]

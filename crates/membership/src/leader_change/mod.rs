@@ -64,6 +64,8 @@ pub enum MessageKind {
     StepDown,
     /// `MsgTimeoutNow`.
     Campaign,
+    /// `MsgTransferLeader`, as a follower sends it to ask for leadership.
+    Transfer,
 }
 
 /// A raft message. It has no field for an index, because a leader could count one as an acknowledgement.
@@ -147,6 +149,37 @@ pub fn after_exit(leader: Identity, followers: &[Responder]) -> Result<RaftMessa
         "the followers that respond are no quorum",
     )?;
     Ok(campaign_of(&best.raft, leader.member))
+}
+
+/// A transfer from a leader whose database is blocked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct BlockedTransfer {
+    /// The member that is to lead.
+    pub successor: MemberId,
+    /// The request to the leader's peer port, in case `MoveLeader` is blocked too. `None` with an untested version of etcd.
+    pub message: Option<RaftMessage>,
+}
+
+/// Decides the transfer from a `blocked` member, by the status of the `others`. `None` unless it leads in their latest term.
+#[must_use]
+pub fn from_blocked(blocked: Identity, others: &[RaftStatus]) -> Option<BlockedTransfer> {
+    let is_voter = |raft: &&RaftStatus| raft.status.identity.cluster == blocked.cluster && !raft.status.learner;
+    let best = others
+        .iter()
+        .filter(is_voter)
+        .max_by_key(|raft| (raft.term, raft.committed))?;
+    let successor = best.status.identity.member;
+    if best.status.leader != Some(blocked.member) || successor == blocked.member {
+        return None;
+    }
+    let message = check_follower(best, blocked, best.term).ok().map(|()| RaftMessage {
+        kind: MessageKind::Transfer,
+        cluster: blocked.cluster,
+        from: successor,
+        to: blocked.member,
+        term: best.term,
+    });
+    Some(BlockedTransfer { successor, message })
 }
 
 const UNAPPLIED: Refusal = "a membership change may be unapplied";

@@ -115,3 +115,22 @@ fn after_an_exit_the_furthest_follower_campaigns_if_a_quorum_responds() {
         after_exit(identity(1), &Vec::from_iter(responding.iter().copied().map(responder))).unwrap_err();
     }
 }
+
+#[test]
+fn a_blocked_member_that_leads_hands_over_to_the_follower_with_the_most_entries() {
+    let decide = |change: fn(&mut RaftStatus)| {
+        let mut others = [responder(2).raft, responder(3).raft];
+        others[1].committed += 1;
+        change(&mut others[1]);
+        from_blocked(identity(1), &others).map(|transfer| (transfer.successor.0, transfer.message.map(brief)))
+    };
+    assert_eq!(decide(|_| {}), Some((3, Some((MessageKind::Transfer, 3, 1, 7)))));
+    assert_eq!(decide(|raft| raft.version = Some((3, 8))), Some((3, None)));
+    assert_eq!(decide(|raft| raft.status.learner = true).unwrap().0, 2);
+    let has_taken_over = |raft: &mut RaftStatus| {
+        raft.term = 8;
+        raft.status.leader = Some(MemberId(3));
+    };
+    assert_eq!(decide(has_taken_over), None);
+    assert_eq!(from_blocked(identity(2), &[responder(1).raft, responder(3).raft]), None);
+}

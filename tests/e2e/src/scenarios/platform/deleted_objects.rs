@@ -11,13 +11,12 @@ use crate::scenario::{Scenario, Variant, scenario};
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
-    Hard,
+    Main,
     "deleted-objects",
     "Role, RoleBinding, ServiceAccount, disruption budget, NetworkPolicy and Services are deleted and edited: they are restored at once",
     deleted_objects
 )
-.alone()
-.per_commit(&[Variant::Default])];
+.alone()];
 
 /// The objects of the cluster `demo` beside its StatefulSet.
 const OBJECTS: [&str; 7] = [

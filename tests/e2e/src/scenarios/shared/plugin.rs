@@ -8,6 +8,7 @@ use std::process::Output;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tokio::process::{Child, Command};
 
@@ -70,6 +71,7 @@ impl<'a> Plugin<'a> {
         let shown = self.folder.join("watched");
         let mut command = self.command(line);
         command.stdout(File::create(&shown)?);
+        command.stderr(File::create(shown.with_extension("err"))?);
         let process = command.spawn()?;
         Ok(Watching { process, shown })
     }
@@ -108,6 +110,14 @@ pub(crate) struct Watching {
 }
 
 impl Watching {
+    /// Interrupts the command as Ctrl-C does, and returns its messages.
+    pub(crate) async fn interrupt(mut self) -> Result<String> {
+        let pid = self.process.id().and_then(|id| Pid::from_raw(id.cast_signed()));
+        kill_process(pid.context("the command has exited")?, Signal::INT)?;
+        self.process.wait().await?;
+        Ok(std::fs::read_to_string(self.shown.with_extension("err"))?)
+    }
+
     /// Stops the command, and returns its output.
     pub(crate) async fn end(mut self) -> Result<String> {
         self.process.kill().await?;

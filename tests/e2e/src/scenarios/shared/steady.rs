@@ -107,7 +107,7 @@ pub(crate) struct Outages {
     /// In ascending order.
     seconds: Vec<f64>,
     /// The number of clients that had not recovered at the end.
-    ongoing: u32,
+    pub(crate) ongoing: u32,
 }
 
 #[derive(Debug, Deserialize)]

@@ -1,10 +1,11 @@
 //! A member with a large database lets its clients go before it is defragmented.
 
-use std::path::PathBuf;
-use std::time::Duration;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use futures::future::try_join_all;
+use rustix::fs::FallocateFlags;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use tokio::io::AsyncReadExt as _;
@@ -12,10 +13,11 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::agent;
+use crate::cgroup::Cgroup;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::helm::Helm;
-use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenario::{Scenario, Tool, Variant, scenario};
 use crate::scenarios::shared::many_keys::{fill_with_spare, free_spare_keys, metric, small_files};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::replace::{replace, replace_pod};
@@ -25,9 +27,11 @@ use crate::wait::{secs, until, until_every};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Main, "defrag-unnoticed", "without an operator, each member of a large database is defragmented while it has no clients and takes none", automatic)
-        .every_version().alone().within(600).needs(&[Tool::ClientLoad, Tool::Helm]),
+        .every_version().alone().within(600).needs(&[Tool::ClientLoad, Tool::Helm]).per_commit(&[Variant::Default]),
     scenario!(Hard, "defrag-interrupted", "during the plugin's defragmentation etcd is killed, and later the other pods are deleted: they wait, and no write is lost", interrupted)
-        .within(600).needs(&[Tool::ClientLoad]),
+        .every_version().within(600).needs(&[Tool::ClientLoad]),
+    scenario!(Hard, "defrag-price", "no restart without a gain or without space, and a member that is elected during its copy hands over, with TLS also under authentication", price)
+        .also_plain().within(600).needs(&[Tool::ClientLoad]),
     scenario!(Hard, "defrag-power-loss", "a volume loses its unsynced writes during the copy: the same member returns with all data", power_loss)
         .within(600).needs(&[Tool::ClientLoad]),
 ];
@@ -43,22 +47,19 @@ fn database_folder(cluster: &Cluster<'_>, seat: u32) -> Result<PathBuf> {
         .join("root/var/lib/etcd/data/member/snap"))
 }
 
+fn has_copy(folder: &Path) -> Result<bool> {
+    let mut files = std::fs::read_dir(folder)?.flatten();
+    Ok(files.any(|file| file.file_name().to_string_lossy().starts_with("db.tmp")))
+}
+
 /// Returns as soon as a seat's etcd writes the copy of its database.
 async fn copies(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     let folder = database_folder(cluster, seat)?;
-    until_every(
-        &format!("seat {seat} to be defragmented"),
-        secs(300),
-        Duration::from_millis(20),
-        async || {
-            let mut files = std::fs::read_dir(&folder)?.flatten();
-            ensure!(
-                files.any(|file| file.file_name().to_string_lossy().starts_with("db.tmp")),
-                "it has no copy"
-            );
-            Ok(())
-        },
-    )
+    let what = format!("seat {seat} to be defragmented");
+    until_every(&what, secs(300), Duration::from_millis(20), async || {
+        ensure!(has_copy(&folder)?, "it has no copy");
+        Ok(())
+    })
     .await
 }
 
@@ -120,7 +121,7 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
         copies(&cluster, 0).await?;
         etcd_of(&cluster, 0)?.signal(Signal::KILL)
     };
-    let (output, ()) = tokio::try_join!(plugin.run("defrag demo"), kill)?;
+    let (output, ()) = tokio::try_join!(plugin.run("defrag demo --all"), kill)?;
     let said = String::from_utf8_lossy(&output.stderr);
     cx.note(said.trim());
     ensure!(
@@ -134,13 +135,30 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await?;
+    cx.step("the copy is gone, so a hang does not pass for a defragmentation");
+    ensure!(
+        !has_copy(&database_folder(&cluster, 0)?)?,
+        "the copy has outlived its etcd"
+    );
+    let hung = etcd_of(&cluster, 0)?;
+    hung.signal(Signal::STOP)?;
+    until("the restart of the hung member", secs(20), async || {
+        ensure!(!hung.folder().exists(), "it still hangs");
+        Ok(())
+    })
+    .await?;
+    cluster.converged(3, secs(120)).await?;
 
-    let command = plugin.watch("defrag demo")?;
+    let command = plugin.watch("defrag demo --all")?;
     copies(&cluster, 0).await?;
     // This makes the copy last.
     let etcd = etcd_of(&cluster, 0)?;
     etcd.signal(Signal::STOP)?;
-    command.end().await?;
+    let said = command.interrupt().await?;
+    ensure!(
+        said.contains("demo-0: its agent finishes the defragmentation"),
+        "{said}"
+    );
     reason(&cluster, "Ready", "Defragmenting", 30).await?;
     reason(&cluster, "Degraded", "AsExpected", 5).await?;
     let others = cluster.uids().await?.split_off("demo-1");
@@ -163,6 +181,81 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
     load.verify(cx).await
 }
 
+async fn price(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["defragmentation"] = json!({ "mode": "Manual" });
+    manifest["spec"]["storage"] = json!({ "size": "2Gi", "quota": "300Mi", "storageClassName": "sized" });
+    manifest["spec"]["etcdOptions"] = json!(["--auto-compaction-retention=24h", "--snapshot-catchup-entries=100"]);
+    manifest["spec"]["auth"] = json!({ "enabled": cx.tls });
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(3, secs(180)).await?;
+    fill_with_spare(&cluster, LIVE, 0, 1_000).await?;
+    cluster.lead_from(2).await?;
+    let (load, plugin) = (Load::with_leases(&cluster, 100).await?, Plugin::new(cx)?);
+    let says = async |line: &str, words: &[&str]| {
+        let output = plugin.run(line).await?;
+        let said = String::from_utf8([output.stdout, output.stderr].concat())?;
+        ensure!(words.iter().all(|words| said.contains(words)), "{said}");
+        cx.note(said.trim());
+        Ok(())
+    };
+    says("doctor demo", &["--snapshot-catchup-entries="]).await?;
+    let etcd = etcd_of(&cluster, 0)?;
+    says("defrag demo", &["postpone etcd's next compaction", "demo-2: skipped"]).await?;
+
+    let filler = database_folder(&cluster, 0)?.with_file_name("filler");
+    let file = std::fs::File::create(&filler)?;
+    let disk = rustix::fs::fstatvfs(&file)?;
+    rustix::fs::fallocate(
+        &file,
+        FallocateFlags::empty(),
+        0,
+        disk.f_bavail * disk.f_frsize - (200 << 20),
+    )?;
+    says("defrag demo --all", &["the leader's file", "spec.storage.size by 1Gi"]).await?;
+    ensure!(etcd.folder().exists(), "etcd was restarted");
+    drop(file);
+    std::fs::remove_file(filler)?;
+
+    let command = plugin.watch("defrag demo --all")?;
+    copies(&cluster, 0).await?;
+    command.end().await?;
+    declines_leadership(&cluster).await?;
+    cluster.converged(3, secs(120)).await?;
+    load.verify(cx).await
+}
+
+/// Makes the copy of seat 0 last, and lets seat 2 transfer leadership to it, as an election would.
+async fn declines_leadership(cluster: &Cluster<'_>) -> Result<()> {
+    let (cx, cgroup) = (cluster.cx, Cgroup::of(&etcd_of(cluster, 0)?)?);
+    cgroup.limit_cpu(Some(60))?;
+    let (leader, ip) = (
+        cluster.address(2).await?,
+        cluster.pod(2).await?.ip.context("no address")?,
+    );
+    let changes = async || metric(&ip, "etcd_server_leader_changes_seen_total").await;
+    let before = changes().await?;
+    let members = cx.world.etcd.view(&leader).await?.members;
+    let blocked = members.iter().find(|member| member.name == cluster.seat(0));
+    cx.world
+        .etcd
+        .move_leader(&leader, blocked.context("no member")?.id)
+        .await?;
+    let start = Instant::now();
+    until("the next leader change", secs(5), async || {
+        ensure!(changes().await? >= before + 2.0, "seat 0 still leads");
+        Ok(())
+    })
+    .await?;
+    cx.note(format!("seat 0 led for {:.1?}", start.elapsed()));
+    ensure!(
+        has_copy(&database_folder(cluster, 0)?)?,
+        "the copy was too quick to test anything"
+    );
+    cgroup.limit_cpu(None)
+}
+
 /// Shutting the file system down drops what etcd has not synced, as a power loss does.
 async fn power_loss(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
@@ -183,7 +276,7 @@ async fn power_loss(cx: &Ctx) -> Result<()> {
         etcd.signal(Signal::KILL)
     };
     let plugin = Plugin::new(cx)?;
-    let (output, ()) = tokio::try_join!(plugin.run("defrag demo"), cut_power)?;
+    let (output, ()) = tokio::try_join!(plugin.run("defrag demo --all"), cut_power)?;
     ensure!(!output.status.success(), "the plugin reports success");
     replace_pod(&cluster, 0).await?;
     let after = cluster.converged(3, secs(120)).await?;

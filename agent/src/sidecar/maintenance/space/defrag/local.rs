@@ -14,9 +14,12 @@ use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::Defragmentation::{Finished, Requested, Running};
 use tokio::time::{sleep, timeout};
 
-use super::super::members::RESPONSE_TIMEOUT;
+use super::super::members::{self, RESPONSE_TIMEOUT};
+use super::{elected, restart};
 use crate::net::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
+use crate::sidecar::leadership::read_member;
+use crate::volume::archive;
 
 /// How long a request waits for its turn. After that, the checks of whoever made it are outdated.
 const TURN_TIMEOUT: Duration = Duration::from_secs(45);
@@ -33,8 +36,9 @@ const TIME_TO_RETURN: Duration = Duration::from_secs(5);
 /// Returns once the member takes clients again. The future must not be dropped before that.
 ///
 /// # Errors
-/// The cluster cannot spare the member, or etcd has failed.
+/// The cluster cannot spare the member, its volume is too small, or etcd has failed.
 pub(in super::super) async fn defragment(ctx: &Context) -> Result<()> {
+    ensure_space(ctx).await?;
     let idle = timeout(TURN_TIMEOUT, until_no_snapshot_is_sent(ctx)).await;
     idle.ok()
         .context("the member is sending a snapshot, for example for a backup")??;
@@ -58,6 +62,14 @@ pub(in super::super) async fn defragment(ctx: &Context) -> Result<()> {
     sleep(TIME_TO_RETURN).await;
     ctx.defragmentation.send_replace(None);
     result
+}
+
+async fn ensure_space(ctx: &Context) -> Result<()> {
+    let (own, members) = members::read(ctx, &[]).await?;
+    let member = members.iter().find(|member| member.id == own.member);
+    let member = member.context("the member is not in its own list")?;
+    let free = archive::free(&ctx.config.data_dir())?;
+    restart::check_space(member, &members, free).map_err(anyhow::Error::msg)
 }
 
 async fn until_no_snapshot_is_sent(ctx: &Context) -> Result<()> {
@@ -89,12 +101,16 @@ async fn copy(ctx: &Context) -> Result<()> {
     // A snapshot that arrived after the copy would bring the leader's free pages back.
     catch_up(ctx).await?;
     let url = ctx.local_url();
-    let status = ctx.etcd.status(&url, RESPONSE_TIMEOUT).await?.status;
-    ensure!(
-        status.leader != Some(status.identity.member),
-        "the member has been elected leader"
-    );
-    ctx.etcd.defragment(&url).await?;
+    let (_, mut others) = members::read(ctx, &[]).await?;
+    let own = timeout(RESPONSE_TIMEOUT, read_member(ctx, &url, |_| true)).await;
+    let own = own.context("etcd does not respond")??;
+    let me = own.raft.status.identity.member;
+    others.retain(|member| member.id != me);
+    ensure!(own.raft.status.leader != Some(me), "the member has been elected leader");
+    tokio::select! {
+        result = ctx.etcd.defragment(&url) => result?,
+        never = elected::decline_leadership(ctx, &own, &others) => match never {},
+    }
     catch_up(ctx).await
 }
 

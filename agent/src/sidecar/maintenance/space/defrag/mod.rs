@@ -19,10 +19,12 @@
 //! If an agent hangs that long between the checks and the request, two members are briefly unresponsive. That can also
 //! happen with a full database, for which a quorum is enough. Both still append to their WALs, which is all that Raft needs.
 
+mod elected;
 mod full;
 pub(super) mod local;
 pub(super) mod orders;
 pub(super) mod plan;
+mod restart;
 mod routine;
 pub(super) mod step;
 #[cfg(test)]
@@ -32,6 +34,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
+use muster_api::crd::compaction::compacts_only_periodically;
 use muster_api::crd::defragmentation::DefragmentationMode;
 use muster_api::crd::window::MaintenanceWindow;
 use muster_membership::Workload;
@@ -61,6 +64,7 @@ type DefragInput = Option<(Activity, Option<MaintenanceWindow>)>;
 #[derive(Debug)]
 pub(super) struct Defrag {
     ctx: Arc<Context>,
+    options: Vec<String>,
     step: watch::Receiver<DefragStep>,
     task: Task<DefragInput>,
 }
@@ -70,7 +74,7 @@ impl Defrag {
         let (sender, step) = watch::channel(DefragStep::Idle);
         let worker = |input| DefragWorker {
             ctx: ctx.clone(),
-            options,
+            options: options.clone(),
             orders,
             input,
             step: sender,
@@ -81,6 +85,7 @@ impl Defrag {
             ctx: ctx.clone(),
             step,
             task: Task::spawn(|input| worker(input).work()),
+            options,
         }
     }
 
@@ -102,6 +107,7 @@ impl Defrag {
                 rolls: workload.rolls,
                 downgrades: view.release.downgrade_target.is_some() || workload.downgrade.is_some(),
                 compacts,
+                awaits_periodic_compaction: compacts_only_periodically(&self.options, workload.early_compaction),
             };
             (activity, settings.window)
         }));

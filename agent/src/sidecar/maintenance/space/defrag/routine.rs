@@ -7,6 +7,7 @@ use muster_api::crd::defragmentation::moves_clients_first;
 use muster_membership::{MemberId, Time};
 
 use super::super::members::Member;
+use super::restart;
 use super::step::{Activity, DefragFacts, DefragStep, details, ensure_copy, waits};
 use crate::etcd::DatabaseUsage;
 
@@ -78,7 +79,17 @@ pub(super) fn choose<'a>(facts: &DefragFacts<'a>, history: &History) -> Result<&
     for member in facts.members {
         details(member, due)?;
     }
+    if facts.moves_clients_of(due) {
+        ensure_restart(facts, due, details(due, due)?.free).map_err(|why| waits(due, &why))?;
+    }
     ensure_copy(facts, due, due.usage().used, MARGIN).map(|()| due)
+}
+
+fn ensure_restart(facts: &DefragFacts<'_>, due: &Member, free: u64) -> Result<(), String> {
+    if facts.activity.awaits_periodic_compaction {
+        restart::check_history(due)?;
+    }
+    restart::check_space(due, facts.members, free)
 }
 
 /// Whether a defragmentation would reclaim much space, or space that is needed, and the last one is long ago.

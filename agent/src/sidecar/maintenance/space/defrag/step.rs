@@ -29,6 +29,8 @@ pub(crate) struct Activity {
     pub(crate) downgrades: bool,
     /// This agent has yet to compact the history of a full database.
     pub(crate) compacts: bool,
+    /// Nothing but etcd's periodic compaction frees space, and a restart postpones that.
+    pub(crate) awaits_periodic_compaction: bool,
 }
 
 /// What the previous step found out about the largest [`BATCH`]. All members have the same revisions.

@@ -308,3 +308,37 @@ fn a_defragmentation_that_one_member_did_not_survive_is_not_tried_on_another() {
     let message = why(|members, _| details_of(&mut members[2]).room.defragmentation_was_fatal = true);
     assert!(message.contains("etcd in db-3 exited"), "{message}");
 }
+
+#[test]
+fn a_restart_needs_space_for_the_largest_file_that_the_member_may_be_sent() {
+    let turn = |leader_size, free| {
+        let mut members = [member(1, leader_size, 200), member(2, 1_100, 200), member(3, 210, 200)];
+        details_of(&mut members[1]).free = free * MIB;
+        turn(&members)
+    };
+    let message = turn(1_100, 1_100).message();
+    assert!(
+        message.contains("leader's file") && message.contains("spec.storage.size by 1Gi"),
+        "{message}"
+    );
+    assert_eq!(turn(1_100, 1_200), defragment(2));
+    assert_eq!(turn(210, 600), defragment(2));
+}
+
+#[test]
+fn a_restart_that_postpones_compaction_needs_a_quota_for_twice_the_history() {
+    let turn = |used, awaits_periodic_compaction| {
+        let members = [1, 2, 3].map(|id| member(id, 1_900, used));
+        let activity = Activity {
+            awaits_periodic_compaction,
+            ..Activity::default()
+        };
+        Defragmenter::default().decide(&DefragFacts {
+            activity,
+            ..facts(&members, 0)
+        })
+    };
+    let message = turn(1_000, true).message();
+    assert!(message.contains("postpones etcd's periodic compaction"), "{message}");
+    assert_eq!([turn(900, true), turn(1_000, false)], [defragment(2), defragment(2)]);
+}
