@@ -392,8 +392,8 @@ bench-clients: ## measure etcd's Go client: throughput against a tuned StatefulS
 	@MUSTER_PPROF=$(PPROF) MUSTER_BENCH_PERCENT=$(PERCENT) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),$(client_benchmarks))
 
 .PHONY: bench-day
-bench-day: ## measure what clients notice of a day's operations on 1.4 GB (CASE= SCENARIO=day-4gb or day-apiserver; 15 to 45 GB of disk)
-	@$(sick_settings) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),day)
+bench-day: ## measure what clients notice of a day's operations on 1.4 GB, with the default Raft log and a longer one (CASE= SCENARIO=day-4gb or day-apiserver; 15 to 45 GB of disk)
+	@$(sick_settings) $(MAKE) e2e SCENARIO=$(or $(SCENARIO),day$(comma)day-long-log)
 
 .PHONY: bench-sick
 bench-sick: ## measure when the clients of a sick member work again, with each sickMemberPolicy (ROUNDS= CASE= JOBS= SCENARIO= ETCD=; 30 minutes)

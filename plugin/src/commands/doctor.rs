@@ -1,5 +1,6 @@
 //! `doctor`: checks a cluster for known problems. The exit code reflects the worst finding.
 
+mod catch_up;
 mod checks;
 mod services;
 mod suggestions;
@@ -62,8 +63,12 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> 
         kubectl: &look.kubectl,
         now: Timestamp::now(),
     }));
-    let for_people = || text(&look.detail, &found) + &suggestions::text(&look.cluster, &look.detail);
-    print(&for_programs(arguments.output, &found)?.unwrap_or_else(for_people))?;
+    if let Some(data) = for_programs(arguments.output, &found)? {
+        print(&data)?;
+    } else {
+        let writes = catch_up::read(kubernetes, &look).await;
+        print(&(text(&look.detail, &found) + &suggestions::text(&look.cluster, &look.detail, writes)))?;
+    }
     Ok(exit_code(&found))
 }
 

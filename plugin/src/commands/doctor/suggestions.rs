@@ -1,23 +1,29 @@
 //! Suggests improvements for a healthy cluster. Suggestions are not findings: they affect neither the exit code nor the
 //! JSON or YAML output.
 
+use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES};
 use muster_api::values::revision::RevisionScale;
 
+use super::catch_up::Readings;
 use crate::objects::ClusterObject;
-use crate::text::{HEAD, paint, paragraph};
+use crate::text::{HEAD, bytes, paint, paragraph};
 use crate::view::detail::ClusterDetail;
 
 /// A state, and what to do about it.
-type Suggestion = (&'static str, &'static str);
+type Suggestion = (String, String);
 
 /// The suggestions for a cluster; empty if there are none.
-pub(super) fn text(cluster: &ClusterObject, detail: &ClusterDetail) -> String {
-    let suggestions = [http_port(cluster, detail), long_revisions(detail)];
+pub(super) fn text(cluster: &ClusterObject, detail: &ClusterDetail, writes: Option<Readings>) -> String {
+    let suggestions = [
+        http_port(cluster, detail),
+        long_revisions(detail),
+        longer_log(cluster, detail, writes),
+    ];
     let paragraphs = suggestions.into_iter().flatten().flat_map(|(state, advice)| {
         [
             paint(HEAD, "Suggestion") + "\n",
-            paragraph("  ", state),
-            paragraph("  What to do: ", advice),
+            paragraph("  ", &state),
+            paragraph("  What to do: ", &advice),
         ]
     });
     paragraphs.collect()
@@ -27,9 +33,10 @@ fn http_port(cluster: &ClusterObject, detail: &ClusterDetail) -> Option<Suggesti
     let http_port = cluster.spec.network.as_ref().and_then(|network| network.http_port);
     // Without TLS, gRPC has its own server on a shared port too.
     (http_port.is_none() && detail.cluster.certificates_end.is_some()).then_some((
-        "gRPC shares port 2379 with HTTP, which lowers etcd's throughput with TLS.",
+        "gRPC shares port 2379 with HTTP, which lowers etcd's throughput with TLS.".into(),
         "Set spec.network.httpPort to 2378. This restarts the members one at a time, and clients of the JSON \
-         gateway must move to that port: see docs/integrations/applications.md.",
+         gateway must move to that port: see docs/integrations/applications.md."
+            .into(),
     ))
 }
 
@@ -39,8 +46,38 @@ fn long_revisions(detail: &ClusterDetail) -> Option<Suggestion> {
     (RevisionScale::of(first) == RevisionScale::Long).then_some((
         "Revisions have 16 digits since the last restore, recovery or rollback. Clients that write JSON with Lua's \
          cjson, such as APISIX and others built on lua-resty-etcd, round them to 14, so their watches can miss writes. \
-         gRPC clients are not affected.",
-        "If you have such a client, see \"Shorten revisions\" in docs/guides/upgrade-muster.md.",
+         gRPC clients are not affected."
+            .into(),
+        "If you have such a client, see \"Shorten revisions\" in docs/guides/upgrade-muster.md.".into(),
+    ))
+}
+
+fn longer_log(cluster: &ClusterObject, detail: &ClusterDetail, writes: Option<Readings>) -> Option<Suggestion> {
+    let writes = writes?;
+    let log = writes.longer_log(&cluster.spec.etcd_options)?;
+    let mut versions = detail.seats.iter().filter_map(|seat| seat.version.as_deref());
+    let has_old_flag = versions.any(|version| version.starts_with("3.5."))
+        || cluster
+            .spec
+            .etcd_options
+            .iter()
+            .any(|option| option.starts_with(OLD_CATCH_UP_ENTRIES.flag));
+    let flag = if has_old_flag {
+        OLD_CATCH_UP_ENTRIES.flag
+    } else {
+        CATCH_UP_ENTRIES.flag
+    };
+    Some((
+        format!(
+            "The cluster takes {} writes a second, and a restart about {} s. A restarted member misses more writes than the leader \
+             keeps, so it is sent the whole database, which slows rollouts and can pause clients.",
+            writes.writes_per_second, writes.restart_seconds
+        ),
+        format!(
+            "Add {flag}={} to spec.etcdOptions. That needs about {} of memory in each member: see docs/guides/restarts.md.",
+            log.entries,
+            bytes(log.memory)
+        ),
     ))
 }
 
@@ -57,13 +94,30 @@ mod tests {
         for (first_revision, named) in [(None, true), (Some(1 << 50), true), (Some(1 << 42), false)] {
             let example = healthy();
             let mut detail = detail_of(&example);
-            assert!(!text(&example.cluster, &detail).contains("APISIX"));
+            assert!(!text(&example.cluster, &detail, None).contains("APISIX"));
             detail.cluster.restored_from = Some(SnapshotSource {
                 first_revision,
                 ..SnapshotSource::default()
             });
-            let shown = text(&example.cluster, &detail);
+            let shown = text(&example.cluster, &detail, None);
             assert_eq!(shown.contains("APISIX"), named, "{first_revision:?}: {shown}");
+        }
+    }
+
+    #[test]
+    fn a_longer_log_is_suggested_with_the_flag_of_the_members_version() {
+        let writes = Readings {
+            writes_per_second: 500,
+            bytes_per_write: 1_000,
+            restart_seconds: 45,
+            memory: None,
+        };
+        for (version, flag) in [("3.5.35", " --experimental-snapshot-"), ("3.6.16", " --snapshot-")] {
+            let example = healthy();
+            let mut detail = detail_of(&example);
+            detail.seats[0].version = Some(version.into());
+            let (_, advice) = longer_log(&example.cluster, &detail, Some(writes)).unwrap();
+            assert!(advice.contains(&format!("{flag}catchup-entries=50000")), "{advice}");
         }
     }
 
@@ -74,7 +128,7 @@ mod tests {
             example.cluster.spec.network = Some(NetworkPart { http_port });
             let mut detail = detail_of(&example);
             detail.cluster.certificates_end = tls.then_some(NOW);
-            let shown = text(&example.cluster, &detail);
+            let shown = text(&example.cluster, &detail, None);
             assert_eq!(
                 shown.contains("spec.network.httpPort"),
                 suggested,

@@ -31,6 +31,15 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .alone()
     .within(5_400)
     .needs(&[Tool::ClientLoad]),
+    scenario!(
+        Bench,
+        "day-long-log",
+        "the same with the longer Raft log that the guide advises, and the default grace period",
+        with_long_log
+    )
+    .alone()
+    .within(5_400)
+    .needs(&[Tool::ClientLoad]),
     scenario!(Bench, "day-4gb", "the same with 4 GB", large)
         .alone()
         .within(10_800)
@@ -55,21 +64,32 @@ const SPARE_KEYS: u32 = 320_000;
 struct Database {
     value_bytes: u32,
     quota: &'static str,
-    /// The time that a pod needs to return on two cores.
-    return_seconds: u32,
+    /// `--snapshot-catchup-entries`, unless it has its default.
+    catch_up_entries: Option<u32>,
+    /// The pods' grace period, unless it has its default.
+    grace_seconds: Option<u32>,
 }
 
+/// A pod needs 120 s to return on two cores, and the restarts guide asks for twice that, plus 30 s.
 const USUAL: Database = Database {
     value_bytes: 1_000,
     quota: "2Gi",
-    return_seconds: 120,
+    catch_up_entries: None,
+    grace_seconds: Some(270),
+};
+
+const LONG_LOG: Database = Database {
+    catch_up_entries: Some(50_000),
+    grace_seconds: None,
+    ..USUAL
 };
 
 /// With three times the keys instead, three files and their indexes would not fit into 24 GiB of memory.
 const LARGE: Database = Database {
     value_bytes: 3_900,
     quota: "5900Mi",
-    return_seconds: 300,
+    catch_up_entries: Some(100_000),
+    grace_seconds: None,
 };
 
 struct Day<'a> {
@@ -81,6 +101,10 @@ struct Day<'a> {
 
 async fn usual(cx: &Ctx) -> Result<()> {
     Day::begin(cx, USUAL, 500).await?.run().await
+}
+
+async fn with_long_log(cx: &Ctx) -> Result<()> {
+    Day::begin(cx, LONG_LOG, 500).await?.run().await
 }
 
 async fn large(cx: &Ctx) -> Result<()> {
@@ -99,9 +123,12 @@ impl<'a> Day<'a> {
         let cluster = cx.cluster("demo").with_tls().with_large_database();
         let mut manifest = manifest(&cluster, 3);
         manifest["spec"]["storage"] = json!({ "size": "20Gi", "quota": database.quota });
-        // The restarts guide asks for twice a pod's time to return, plus 30 s.
-        let grace = 2 * database.return_seconds + 30;
-        manifest["spec"]["podTemplate"]["spec"]["terminationGracePeriodSeconds"] = json!(grace);
+        if let Some(seconds) = database.grace_seconds {
+            manifest["spec"]["podTemplate"]["spec"]["terminationGracePeriodSeconds"] = json!(seconds);
+        }
+        if let Some(entries) = database.catch_up_entries {
+            manifest["spec"]["etcdOptions"] = json!([format!("--snapshot-catchup-entries={entries}")]);
+        }
         // It is turned on for its own row.
         manifest["spec"]["defragmentation"] = json!({ "mode": "Manual" });
         cx.kubectl.apply(&manifest).await?;

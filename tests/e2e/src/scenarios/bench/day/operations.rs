@@ -63,7 +63,7 @@ impl Operation {
                     timeout: secs(3_600),
                     ..Plugin::new(cx)?
                 };
-                plugin.tell("defrag demo").await?;
+                plugin.tell("defrag demo --all").await?;
                 small_files(cluster).await?;
             }
             Self::PlainDefragmentation => {
