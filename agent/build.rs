@@ -6,7 +6,6 @@ fn main() {
     if features.split(',').any(|feature| feature == "crt-static") {
         // Each pod has a copy of the launcher, and unpacked relocations would be 5% of its size.
         println!("cargo::rustc-link-arg-bins=-Wl,-z,pack-relative-relocs");
-        // The unwind index is of no use: panics abort, and symbols are stripped.
-        println!("cargo::rustc-link-arg-bins=-Wl,--no-eh-frame-hdr");
+        // Keep the unwind index: without it, an error that captures a backtrace aborts the program before it is printed.
     }
 }

@@ -43,7 +43,23 @@ compile_rust() {
 		[[ $(readelf --program-headers "$folder/$program") != *INTERP* ]] || die "$program is not static"
 		[[ -n $FOREIGN ]] || "$folder/$program" --version >/dev/null ||
 			die "$program does not run; glibc 2.36 or newer is needed to build it, so set COMPILE=container"
+		[[ -n $FOREIGN ]] || reports_errors "$folder/$program"
 	done
+}
+
+# reports_errors FILE: checks that the program prints an ordinary error even if RUST_BACKTRACE is set, as it is by people in trouble.
+reports_errors() {
+	local arguments output status=0 nowhere=/dev/null/missing
+	case ${1##*/} in
+	muster-agent) arguments=(install "$nowhere") ;;
+	# Outside a pod, it finds no agent.
+	muster-launcher) arguments=(defrag) ;;
+	muster-operator) arguments=(generate --dir "$nowhere") ;;
+	muster-backup) arguments=(list --store "file://$nowhere") ;;
+	*) return 0 ;;
+	esac
+	output=$(RUST_BACKTRACE=1 "$1" "${arguments[@]}" 2>&1) || status=$?
+	[[ $status == 1 && -n $output ]] || die "with RUST_BACKTRACE=1, an error ends ${1##*/} with status $status and the message '$output'"
 }
 
 compile_go() {
