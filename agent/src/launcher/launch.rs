@@ -88,8 +88,8 @@ pub(crate) async fn run(
         request_at: None,
         backoff: Backoff::new(MIN_BACKOFF, MAX_BACKOFF),
         leaving: false,
-        stopped_to_leave: false,
-        ended: false,
+        is_stopping_on_order: false,
+        is_stopped_on_order: false,
         undrain_at: None,
         readiness,
         shutdown: None,
@@ -117,10 +117,11 @@ struct Launch {
     backoff: Backoff,
     /// True if the agent is about to remove this etcd's member.
     leaving: bool,
-    /// True if the agent stopped this etcd to leave the cluster. The launcher then keeps running.
-    stopped_to_leave: bool,
-    /// True from such a stop until etcd starts again.
-    ended: bool,
+    /// True from the agent's order to stop this etcd until its exit. The launcher then keeps running, whether the member leaves, or is
+    /// a learner that starts again.
+    is_stopping_on_order: bool,
+    /// True from such an order until etcd starts again.
+    is_stopped_on_order: bool,
     /// When draining stops, unless an agent reconnects first.
     undrain_at: Option<Instant>,
     readiness: watch::Sender<Readiness>,
@@ -193,7 +194,7 @@ impl Launch {
         }
         self.stop_if_no_wal(now);
         if let (Some(etcd), Some(cause)) = (&self.etcd, self.stop.as_mut().and_then(|stop| stop.check(now))) {
-            cause.log(self.stopped_to_leave);
+            cause.log(self.is_stopping_on_order);
             child::kill(etcd.pid, KILL);
             (self.stop, self.killed) = (None, Some(cause));
         }
@@ -287,7 +288,7 @@ impl Launch {
             }
             LinkEvent::Message(FromAgent::End) => {
                 if self.etcd.is_some() {
-                    (self.stopped_to_leave, self.ended) = (true, true);
+                    (self.is_stopping_on_order, self.is_stopped_on_order) = (true, true);
                     self.stop_etcd(SignalKind::terminate(), LEAVE_TIMEOUT);
                 }
             }
@@ -322,7 +323,7 @@ impl Launch {
             lock,
             state,
             draining: self.readiness.borrow().draining,
-            ended: self.ended && self.etcd.is_none(),
+            ended: self.is_stopped_on_order && self.etcd.is_none(),
             missing: programs::missing(&self.config.etcd),
             memory: super::headroom::Memory::default().ceiling(),
             preparer: Some(self.preparations.state()),
@@ -366,7 +367,7 @@ impl Launch {
             first: None,
             last: [error.to_string()].into(),
         };
-        self.ended(plan, None, kept, data_dir).await
+        self.handle_exit(plan, None, kept, data_dir).await
     }
 
     fn spawn(&mut self, order: StartOrder) -> io::Result<()> {
@@ -376,7 +377,7 @@ impl Launch {
         let stderr = child.stderr.take().ok_or_else(|| io::Error::other("no stderr"))?;
         let tail = Tail::tee(stderr, io::stderr())?;
         let (plan, data_dir) = (order.plan, order.data_dir.clone());
-        self.ended = false;
+        self.is_stopped_on_order = false;
         self.etcd = Some(RunningEtcd {
             pid,
             since: Instant::now(),
@@ -393,15 +394,15 @@ impl Launch {
 
     /// Reaps exited children. Returns an exit status if the launcher must exit.
     async fn collect(&mut self) -> Option<u8> {
-        let ended = self.preparations.reap(self.etcd.as_ref().map(|etcd| etcd.pid))?;
+        let outcome = self.preparations.reap(self.etcd.as_ref().map(|etcd| etcd.pid))?;
         let etcd = self.etcd.take()?;
         self.stop = None;
-        let ended = match (self.killed.take(), ended) {
+        let outcome = match (self.killed.take(), outcome) {
             // Report the status that etcd would have exited with by itself.
             (Some(KillCause::Done | KillCause::Idle), Ended::Signal(KILL)) => {
                 Ended::Signal(SignalKind::terminate().as_raw_value())
             }
-            _ => ended,
+            _ => outcome,
         };
         self.readiness.send_modify(|readiness| readiness.note_run(None));
         if etcd.since.elapsed() >= LONG_RUN {
@@ -410,7 +411,7 @@ impl Launch {
         let kept = etcd.tail.finish().await;
         let mut order = etcd.order;
         if let Some(restore) = order.restore.take() {
-            let complete = ended == Ended::Code(0) && self.shutdown.is_none() && !self.stopped_to_leave;
+            let complete = outcome == Ended::Code(0) && self.shutdown.is_none() && !self.is_stopping_on_order;
             let installed = complete.then(|| programs::install_restored(&restore, &order.data_dir));
             // A partial copy may have filled the volume, and the agent writes there before the next attempt.
             _ = programs::remove(&restore.made);
@@ -420,39 +421,43 @@ impl Launch {
                 None => {}
             }
         }
-        self.ended(order.plan, Some(ended), kept, &order.data_dir).await
+        self.handle_exit(order.plan, Some(outcome), kept, &order.data_dir).await
     }
 
-    async fn ended(&mut self, plan: u64, ended: Option<Ended>, kept: Kept, data_dir: &Path) -> Option<u8> {
+    async fn handle_exit(&mut self, plan: u64, outcome: Option<Ended>, kept: Kept, data_dir: &Path) -> Option<u8> {
         // A directory that cannot be read is not known to be empty. A WAL without a commit has no acknowledged writes, and
         // the next start does not use it.
         let has_wal = || wal::has_wal(data_dir).unwrap_or(true) && !wal::is_unborn(data_dir).unwrap_or(false);
         // A member that is restarted has served, and its volume may hang.
-        let was_restarted = ended.is_some() && self.readiness.borrow().restarting;
+        let was_restarted = outcome.is_some() && self.readiness.borrow().restarting;
         let had_wal = was_restarted || has_wal();
         let exit = Exit {
             plan,
-            code: ended.and_then(Ended::code),
-            signal: ended.and_then(Ended::signal),
+            code: outcome.and_then(Ended::code),
+            signal: outcome.and_then(Ended::signal),
             first_line: kept.first,
             stderr: kept.last.into(),
             had_wal,
         };
         self.send(ToAgent::Exited(exit.clone()));
-        let meant = std::mem::take(&mut self.stopped_to_leave) || was_restarted;
-        let left = meant || (self.leaving && exit.code == Some(0));
+        let was_ordered = std::mem::take(&mut self.is_stopping_on_order) || was_restarted;
+        let is_expected = was_ordered || (self.leaving && exit.code == Some(0));
         self.leaving = false;
         self.unreported = Some(exit);
-        if (had_wal && !left) || self.shutdown.is_some() {
+        if (had_wal && !is_expected) || self.shutdown.is_some() {
             _ = timeout(REPORT_TIMEOUT, self.report()).await;
-            return Some(match (self.shutdown, ended) {
+            return Some(match (self.shutdown, outcome) {
                 (Some(Shutdown::Agent), _) => 0,
                 // After a clean shutdown, etcd re-raises the signal. As PID 1 it would exit with 0 instead.
                 (Some(Shutdown::Signal(sent)), Some(Ended::Signal(signal))) if sent == signal => 0,
-                (_, ended) => ended.map_or(COMMAND_NOT_FOUND, Ended::status),
+                (_, outcome) => outcome.map_or(COMMAND_NOT_FOUND, Ended::status),
             });
         }
-        let pause = if meant { Duration::ZERO } else { self.backoff.pause() };
+        let pause = if was_ordered {
+            Duration::ZERO
+        } else {
+            self.backoff.pause()
+        };
         self.request_at = Some(Instant::now() + pause);
         None
     }

@@ -40,9 +40,9 @@ pub(super) enum KillCause {
 }
 
 impl KillCause {
-    /// Logs the kill. `is_leaving` is true if the agent has stopped etcd.
-    pub(super) fn log(self, is_leaving: bool) {
-        match (self, is_leaving) {
+    /// Logs the kill. `is_ordered` is true if the agent has stopped etcd.
+    pub(super) fn log(self, is_ordered: bool) {
+        match (self, is_ordered) {
             (Self::Done, _) => tracing::info!("etcd has closed its data files; killing it"),
             (Self::Idle, _) => tracing::info!("etcd has finished its requests; killing it so that watchers reconnect"),
             (Self::Overdue, true) => {

@@ -3,6 +3,10 @@
 use std::time::Duration;
 
 /// The age after which a reading is stale and must be repeated before the agent acts on it.
+///
+/// A fresh reading is not always a recent one. In a lasting wait, the agent's `sidecar/observe/lasting.rs` renews the time of a
+/// reading that its watch shows no change to. That is safe only because `Agent::decide` then calls `accepts` there, which discards
+/// every decision but the same wait, and makes those readings stale.
 pub const FRESHNESS: Duration = Duration::from_secs(5);
 /// How long a failed read counts as failed instead of stale. It exceeds the duration of any read, so that a read that
 /// times out leads to a decision instead of being repeated forever.

@@ -138,7 +138,9 @@ pub struct BirthRecord {
     pub adopts: bool,
     /// Progress of the bootstrap.
     pub phase: Founding,
-    /// Keys that another release wrote and this one does not know; they are kept.
+    /// The keys that have no field here, which every write keeps. Some are of a later release, but this one depends on six: the
+    /// peer Service, the revision scale, the highest revision, the own token keys, and a rollback's request and progress. Methods
+    /// in this folder and in `rollback/record.rs` read and write them.
     pub unknown: BTreeMap<String, String>,
 }
 
