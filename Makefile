@@ -348,8 +348,7 @@ bench: ## measure each step of scaling, compared with the same pods without Must
 	@hack/helm.sh >/dev/null
 	@hack/on-bed.sh $(e2e) bench $(if $(ETCD),--etcd $(ETCD))
 
-.PHONY: bench-docs bench-readme
-bench-readme: bench-docs
+.PHONY: bench-docs
 bench-docs: ## draw the times of the last `make bench`, for docs/reference/performance.md
 	@$(call program,muster-e2e)
 	@$(e2e) bench-readme

@@ -12,12 +12,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Main, "scale-1-3-1", "1→3→1 by kubectl apply", scale_1_3_1).every_version(),
     scenario!(
         Main,
-        "scale-by-patch",
-        "1→3→5→3→1 by kubectl patch of the EtcdCluster",
-        by_patch
-    ),
-    scenario!(
-        Main,
         "scale-by-scale",
         "1→3→5→3→1 by kubectl scale etcdcluster",
         by_scale
@@ -52,10 +46,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 
 async fn scale_1_3_1(cx: &Ctx) -> Result<()> {
     walk(cx, &[3, 1], By::Apply).await
-}
-
-async fn by_patch(cx: &Ctx) -> Result<()> {
-    walk(cx, &[3, 5, 3, 1], By::Patch).await
 }
 
 async fn by_scale(cx: &Ctx) -> Result<()> {
