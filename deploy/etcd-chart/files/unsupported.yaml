@@ -138,7 +138,7 @@ warned:
     instead: *pod
   - values: [defrag.cronjob]
     when: defrag.enabled
-    instead: The agents defragment one member at a time when that frees space, without a CronJob.
+    instead: With persistence and at least three members, the agents defragment by themselves. Otherwise run `kubectl muster defrag`.
   - values: [preUpgradeJob]
     when: preUpgradeJob.enabled
     instead: The check before an upgrade has the members' security context, nodeSelector and tolerations. See upgradeCheck.
