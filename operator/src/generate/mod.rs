@@ -120,7 +120,7 @@ fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
             docs,
             "reference/conditions-and-reasons.md",
             "reasons",
-            &reasons::tables(),
+            &reasons::table(),
         )?,
         page(docs, "reference/operations.md", "precedence", &precedence::table())?,
     ];
