@@ -55,8 +55,19 @@ impl Example {
         arguments
     }
 
+    /// Whether a release of `chart` with these values is upgraded to those of `to`. An earlier release keeps its values, unless it has a
+    /// password, whose Secret each release treats differently.
+    fn is_upgraded(&self, chart: &str, to: &Self) -> bool {
+        let is_same = self.path == to.path;
+        if chart == CHART {
+            !is_same
+        } else {
+            is_same || self.path.ends_with("accepted-password.yaml")
+        }
+    }
+
     /// Whether the chart's own Secret stays after an upgrade to these values, for the pods or for the data on the PVCs. The guide
-    /// says that Helm 3 then needs a second rollback.
+    /// says that Helm 3 then goes back by an upgrade.
     fn keeps_secret(&self) -> bool {
         let names_own = self.text.contains("existingSecret: '{{ .Release.Name }}'");
         names_own || !self.text.contains("create: true")
@@ -80,25 +91,36 @@ pub(super) async fn run(cx: &Ctx) -> Result<()> {
         let first = Helm::of_version(cx, major, &release, chart).await?;
         first.send("install", &from.arguments()).await?;
         let helm = Helm::of_version(cx, major, &release, CHART).await?;
-        for to in &examples {
+        for to in examples.iter().filter(|to| from.is_upgraded(chart, to)) {
             let story = format!("Helm {major}: {chart} with {}, to {}", from.name(), to.name());
             cx.step(&story);
-            there_and_back(cx, &helm, &release, from, to).await.context(story)?;
+            there_and_back(cx, [&first, &helm], &release, from, to)
+                .await
+                .context(story)?;
         }
         helm.run("uninstall", &[]).await
     });
     runs.buffer_unordered(AT_ONCE).try_collect().await
 }
 
-async fn there_and_back(cx: &Ctx, helm: &Helm, release: &str, from: &Example, to: &Example) -> Result<()> {
+/// `first` has the chart that was installed, and `helm` the present one.
+async fn there_and_back(
+    cx: &Ctx,
+    [first, helm]: [&Helm; 2],
+    release: &str,
+    from: &Example,
+    to: &Example,
+) -> Result<()> {
     let before = state(cx, release).await?;
     helm.send("upgrade", &[to.arguments(), vec![ALL_REVISIONS]].concat())
         .await?;
-    let rollback = ["1", ALL_REVISIONS];
-    if let Err(error) = helm.run("rollback", &rollback).await {
+    if let Err(error) = helm.run("rollback", &["1", ALL_REVISIONS]).await {
         let is_known = from.text.contains("rootPassword") && to.keeps_secret() && !helm.applies_server_side().await?;
         ensure!(is_known, "{error:#}");
-        helm.run("rollback", &rollback).await?;
+        helm.run("rollback", &[ALL_REVISIONS]).await?;
+        first
+            .send("upgrade", &[from.arguments(), vec![ALL_REVISIONS]].concat())
+            .await?;
     }
     let after = state(cx, release).await?;
     ensure!(after == before, "{before} became {after}");
