@@ -1,4 +1,5 @@
-//! Followers that are busy, or whose disks pause, are not killed, unless their clients wait for a minute. Each scenario checks that its trouble took effect.
+//! Followers that are busy, or whose disks pause, are not killed, unless their clients wait for a minute.
+//! Each scenario checks that its trouble took effect.
 
 use std::time::{Duration, Instant};
 
@@ -43,6 +44,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "a follower with a slow disk falls ever further behind: its status names the work, and its clients are back within 80 s",
         ever_further_behind
     )
+    .alone()
     .needs(&[Tool::ClientLoad]),
     scenario!(
         Hard,

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::scenario::{Scenario, Variant, scenario};
+use crate::scenario::{Scenario, scenario};
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(

@@ -197,7 +197,6 @@ async fn price(cx: &Ctx) -> Result<()> {
         let output = plugin.run(line).await?;
         let said = String::from_utf8([output.stdout, output.stderr].concat())?;
         ensure!(words.iter().all(|words| said.contains(words)), "{said}");
-        cx.note(said.trim());
         Ok(())
     };
     says("doctor demo", &["--snapshot-catchup-entries="]).await?;
