@@ -2,6 +2,7 @@
 
 use muster_api::gate::{PodFacts, PvcFacts};
 use muster_api::protocol::birth::{BirthRecord, Claim, Founding};
+use muster_api::reasons::Reason;
 use muster_api::{HexId, Names};
 use serde_json::json;
 
@@ -278,7 +279,7 @@ fn a_member_that_is_being_defragmented_is_waited_for_and_not_repaired() {
         healthy(3).with(|found, _| {
             let pod = found.pods.get_mut(&0).unwrap();
             (pod.facts.ready, pod.is_available) = (false, false);
-            pod.report.as_mut().unwrap().reason = "Defragmenting".into();
+            pod.report.as_mut().unwrap().reason = Reason::Defragmenting.to_string();
         })
     };
     case()

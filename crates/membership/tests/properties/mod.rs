@@ -15,10 +15,12 @@ use muster_membership::*;
 use muster_reasons::Place;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
-use proptest::test_runner::{Config, TestRunner};
+use proptest::test_runner::{Config, RngSeed, TestRunner};
 
 proptest! {
-    #![proptest_config(Config { cases: 20_000, failure_persistence: None, max_shrink_iters: 20_000, ..Config::default() })]
+    #![proptest_config(Config {
+        cases: 20_000, rng_seed: RngSeed::Fixed(1), failure_persistence: None, max_shrink_iters: 20_000, ..Config::default()
+    })]
 
     #[test]
     fn every_action_is_justified_by_fresh_observations(o in observed(), m in arbitrary::memory()) {
@@ -113,7 +115,8 @@ proptest! {
         if o.launcher == Launcher::Running && first.actions.iter().any(writes) {
             let next = decide(&o, &first.memory, NOW);
             prop_assert!(!next.actions.iter().any(writes), "{next:#?}");
-            let known = Memory { formed_as_of: Some(NOW), record_attempts: None, ..m };
+            // Any other action makes a member claim its turn for a defragmentation again.
+            let known = Memory { formed_as_of: Some(NOW), record_attempts: None, turn: first.memory.turn, ..m };
             let without = decide(&o, &known, NOW);
             let of_others = |d: &Decision| {
                 let kept = d.actions.iter().filter(|action| !matches!(action, Action::PruneArchives));

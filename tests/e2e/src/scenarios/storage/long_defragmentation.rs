@@ -135,19 +135,7 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await?;
-    cx.step("the copy is gone, so a hang does not pass for a defragmentation");
-    ensure!(
-        !has_copy(&database_folder(&cluster, 0)?)?,
-        "the copy has outlived its etcd"
-    );
-    let hung = etcd_of(&cluster, 0)?;
-    hung.signal(Signal::STOP)?;
-    until("the restart of the hung member", secs(20), async || {
-        ensure!(!hung.folder().exists(), "it still hangs");
-        Ok(())
-    })
-    .await?;
-    cluster.converged(3, secs(120)).await?;
+    later_hang_is_cured(&cluster).await?;
 
     let command = plugin.watch("defrag demo --all")?;
     copies(&cluster, 0).await?;
@@ -179,6 +167,24 @@ async fn interrupted(cx: &Ctx) -> Result<()> {
     ensure!(after == before, "{before:?} became {after:?}");
     ensure!(etcd.folder().exists(), "the defragmentation was cut short");
     load.verify(cx).await
+}
+
+async fn later_hang_is_cured(cluster: &Cluster<'_>) -> Result<()> {
+    cluster
+        .cx
+        .step("the copy is gone, so a hang does not pass for a defragmentation");
+    ensure!(
+        !has_copy(&database_folder(cluster, 0)?)?,
+        "the copy has outlived its etcd"
+    );
+    let hung = etcd_of(cluster, 0)?;
+    hung.signal(Signal::STOP)?;
+    until("the restart of the hung member", secs(20), async || {
+        ensure!(!hung.folder().exists(), "it still hangs");
+        Ok(())
+    })
+    .await?;
+    cluster.converged(3, secs(120)).await.map(drop)
 }
 
 async fn price(cx: &Ctx) -> Result<()> {
