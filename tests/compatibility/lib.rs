@@ -4,7 +4,7 @@
 //! `samples/` and `stored/` are copied from `deploy/samples` and from a cluster that it made, and `version.txt` has its version.
 //! `stored/chart-store` is the PVC to which a release of its etcd chart saved snapshots. If that release was restored in between,
 //! `stored/pin.txt` has its source. `stored/recovering-configmap.json` is the birth record of a recovery that has begun,
-//! and `stored/outage-configmap.json` one with quorum checks.
+//! and `stored/outage-configmap.json` one with quorum checks. `stored/kept-secret.json` is the Secret of that chart release's password.
 //! `tests/deploy/chart/released_test.go` writes and checks the fixtures of the charts.
 
 #![allow(clippy::missing_panics_doc, reason = "these functions are assertions")]

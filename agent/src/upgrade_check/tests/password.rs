@@ -107,3 +107,14 @@ fn helm_keeps_a_secret_that_is_used_and_deletes_only_the_charts_own_one() {
         assert_eq!(mark(&secret, is_used, &found), expected, "{case:?}");
     }
 }
+
+#[test]
+fn the_kept_secret_of_a_release_is_recognized() {
+    for path in muster_test_compatibility::paths("stored/kept-secret.json") {
+        let secret = serde_json::from_str(&muster_test_compatibility::read(&path)).unwrap();
+        let mut found = healthy(1).found;
+        found.set.as_mut().unwrap().release = Some("shop".into());
+        assert_eq!(mark(&secret, true, &found), None, "{}", path.display());
+        assert_eq!(mark(&secret, false, &found), Some(Mark::Remove), "{}", path.display());
+    }
+}
