@@ -11,6 +11,7 @@ use crate::helm::{Helm, earlier_chart};
 
 const CHART: &str = "deploy/etcd-chart";
 const EXAMPLES: &str = "tests/deploy/chart/etcd-values";
+const WITH_PASSWORD: &str = "accepted-password.yaml";
 /// The commits of releases 0.4.0 and 0.5.0.
 const EARLIER: [&str; 2] = ["70a97fff", "d4396279"];
 const ALL_REVISIONS: &str = "--history-max=0";
@@ -62,7 +63,7 @@ impl Example {
         if chart == CHART {
             !is_same
         } else {
-            is_same || self.path.ends_with("accepted-password.yaml")
+            is_same || self.path.ends_with(WITH_PASSWORD)
         }
     }
 
@@ -111,7 +112,7 @@ async fn there_and_back(
     from: &Example,
     to: &Example,
 ) -> Result<()> {
-    let before = state(cx, release).await?;
+    let before = state(cx, release, from).await?;
     helm.send("upgrade", &[to.arguments(), vec![ALL_REVISIONS]].concat())
         .await?;
     if let Err(error) = helm.run("rollback", &["1", ALL_REVISIONS]).await {
@@ -122,19 +123,18 @@ async fn there_and_back(
             .send("upgrade", &[from.arguments(), vec![ALL_REVISIONS]].concat())
             .await?;
     }
-    let after = state(cx, release).await?;
+    let after = state(cx, release, from).await?;
     ensure!(after == before, "{before} became {after}");
     Ok(())
 }
 
-/// The pod template, and the password if the pods get it from the chart's Secret.
-async fn state(cx: &Ctx, release: &str) -> Result<String> {
+/// The pod template, and the password if the chart writes it for these `values`.
+async fn state(cx: &Ctx, release: &str, values: &Example) -> Result<String> {
     let set = cx.kubectl.get(&format!("statefulset/{release}")).await?;
     let template = set.context("no StatefulSet")?["spec"]["template"].to_string();
-    let secret = cx.kubectl.get(&format!("secret/{release}")).await?.unwrap_or_default();
-    let is_mounted = template.contains(&format!(r#""path":"password"}}],"name":"{release}""#));
-    if is_mounted && secret["data"].is_object() {
-        return Ok(format!("{template} {}", secret["data"]));
+    if !values.path.ends_with(WITH_PASSWORD) {
+        return Ok(template);
     }
-    Ok(template)
+    let secret = cx.kubectl.get(&format!("secret/{release}")).await?;
+    Ok(format!("{template} {}", secret.context("no Secret")?["data"]))
 }
