@@ -198,7 +198,8 @@ async fn price(cx: &Ctx) -> Result<()> {
     cluster.converged(3, secs(180)).await?;
     fill_with_spare(&cluster, LIVE, 0, 1_000).await?;
     cluster.lead_from(2).await?;
-    let (load, plugin) = (Load::with_leases(&cluster, 100).await?, Plugin::new(cx)?);
+    let load = Load::with_leases(&cluster, 100).await?;
+    let plugin = Plugin::new(cx)?;
     let says = async |line: &str, words: &[&str]| {
         let output = plugin.run(line).await?;
         let said = String::from_utf8([output.stdout, output.stderr].concat())?;
@@ -233,12 +234,11 @@ async fn price(cx: &Ctx) -> Result<()> {
 
 /// Makes the copy of seat 0 last, and lets seat 2 transfer leadership to it, as an election would.
 async fn declines_leadership(cluster: &Cluster<'_>) -> Result<()> {
-    let (cx, cgroup) = (cluster.cx, Cgroup::of(&etcd_of(cluster, 0)?)?);
+    let cx = cluster.cx;
+    let cgroup = Cgroup::of(&etcd_of(cluster, 0)?)?;
     cgroup.limit_cpu(Some(60))?;
-    let (leader, ip) = (
-        cluster.address(2).await?,
-        cluster.pod(2).await?.ip.context("no address")?,
-    );
+    let leader = cluster.address(2).await?;
+    let ip = cluster.pod(2).await?.ip.context("no address")?;
     let changes = async || metric(&ip, "etcd_server_leader_changes_seen_total").await;
     let before = changes().await?;
     let members = cx.world.etcd.view(&leader).await?.members;
