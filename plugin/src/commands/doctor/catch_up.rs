@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use k8s_openapi::api::core::v1::Pod;
 use muster_api::protocol::names::METRICS_PORT;
 use muster_api::quantity;
-use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES};
+use muster_api::values::flags::limits::catch_up_entries;
 
 use crate::forward;
 use crate::kubernetes::ApiAccess;
@@ -46,15 +46,7 @@ pub(super) struct LongerLog {
 impl Readings {
     /// Applies the rule of docs/guides/restarts.md to a cluster with these etcd options.
     pub(super) fn longer_log(self, options: &[String]) -> Option<LongerLog> {
-        let has_old_flag = options
-            .iter()
-            .any(|option| option.starts_with(OLD_CATCH_UP_ENTRIES.flag));
-        let kept = if has_old_flag {
-            OLD_CATCH_UP_ENTRIES
-        } else {
-            CATCH_UP_ENTRIES
-        }
-        .of(options);
+        let kept = catch_up_entries(options).of(options);
         let missed = self.writes_per_second * self.restart_seconds;
         let entries = (2 * missed).next_multiple_of(10_000);
         let memory = 2 * entries * self.bytes_per_write;
@@ -141,6 +133,8 @@ fn memory_limit(pod: &Pod) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
+    use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES};
+
     use super::*;
 
     #[test]

@@ -1,7 +1,7 @@
 //! Suggests improvements for a healthy cluster. Suggestions are not findings: they affect neither the exit code nor the
 //! JSON or YAML output.
 
-use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES};
+use muster_api::values::flags::limits::{OLD_CATCH_UP_ENTRIES, catch_up_entries};
 use muster_api::values::revision::RevisionScale;
 
 use super::catch_up::Readings;
@@ -56,16 +56,10 @@ fn longer_log(cluster: &ClusterObject, detail: &ClusterDetail, writes: Option<Re
     let writes = writes?;
     let log = writes.longer_log(&cluster.spec.etcd_options)?;
     let mut versions = detail.seats.iter().filter_map(|seat| seat.version.as_deref());
-    let has_old_flag = versions.any(|version| version.starts_with("3.5."))
-        || cluster
-            .spec
-            .etcd_options
-            .iter()
-            .any(|option| option.starts_with(OLD_CATCH_UP_ENTRIES.flag));
-    let flag = if has_old_flag {
+    let flag = if versions.any(|version| version.starts_with("3.5.")) {
         OLD_CATCH_UP_ENTRIES.flag
     } else {
-        CATCH_UP_ENTRIES.flag
+        catch_up_entries(&cluster.spec.etcd_options).flag
     };
     Some((
         format!(

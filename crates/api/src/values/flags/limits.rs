@@ -64,6 +64,20 @@ impl EtcdLimit {
     }
 }
 
+/// The limit that sets the length of the log for slow followers. etcd refuses both of its flags together, so the old one
+/// counts if the options have it.
+#[must_use]
+pub fn catch_up_entries(options: &[String]) -> EtcdLimit {
+    let has_old_flag = options
+        .iter()
+        .any(|option| option.starts_with(OLD_CATCH_UP_ENTRIES.flag));
+    if has_old_flag {
+        OLD_CATCH_UP_ENTRIES
+    } else {
+        CATCH_UP_ENTRIES
+    }
+}
+
 /// Parses a non-negative number as Go's `flag` package does.
 pub(crate) fn parse(text: &str) -> Option<u64> {
     let text = text.trim_start_matches('+').replace('_', "").to_ascii_lowercase();

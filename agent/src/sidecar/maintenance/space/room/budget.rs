@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, MAX_WALS, OLD_CATCH_UP_ENTRIES, SNAPSHOT_COUNT};
+use muster_api::values::flags::limits::{MAX_WALS, OLD_CATCH_UP_ENTRIES, SNAPSHOT_COUNT, catch_up_entries};
 use muster_api::values::version::MinorVersion;
 
 use crate::etcd::DatabaseUsage;
@@ -44,19 +44,16 @@ pub(crate) struct Retention {
 
 impl Retention {
     pub(crate) fn of(options: &[String], version: Option<MinorVersion>) -> Self {
-        let is_old = options
-            .iter()
-            .any(|option| option.starts_with(OLD_CATCH_UP_ENTRIES.flag));
         // The bound keeps products within 64 bits. For each of these flags, 0 is the default or no limit.
         let number = |value: u64, if_zero: u64| if value == 0 { if_zero } else { value.min(1 << 30) };
         let is_3_5 = version < Some(MinorVersion(3, 6));
-        let catch_up = if is_old { OLD_CATCH_UP_ENTRIES } else { CATCH_UP_ENTRIES };
+        let catch_up = catch_up_entries(options);
         Self {
             snapshot_count: number(SNAPSHOT_COUNT.of(options), if is_3_5 { 100_000 } else { 10_000 }),
             catch_up: number(catch_up.of(options), catch_up.of(&[])),
             files: number(MAX_WALS.of(options), 1 << 30),
             is_3_5,
-            has_old_flag: is_old || is_3_5,
+            has_old_flag: catch_up == OLD_CATCH_UP_ENTRIES || is_3_5,
         }
     }
 
