@@ -164,6 +164,7 @@ impl ExternalInventory {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
 
     use super::*;
     use crate::pki::rotation::Validity;
@@ -381,7 +382,9 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { failure_persistence: None, cases: 4_000, ..ProptestConfig::default() })]
+        #![proptest_config(ProptestConfig {
+            failure_persistence: None, cases: 4_000, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default()
+        })]
 
         #[test]
         #[ignore = "make long-tests: a slow search"]

@@ -2,6 +2,7 @@
 
 use super::*;
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 
 const V35: &[u8] = include_bytes!("../../../../tests/corpus/wal/etcd-3.5.21-first.wal");
 const V35_SECOND: &[u8] = include_bytes!("../../../../tests/corpus/wal/etcd-3.5.21-second.wal");
@@ -121,6 +122,8 @@ fn corruption_never_yields_other_ids() {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
     /// The first 56 bytes contain the metadata, its checksum and their framing.
     #[test]
     fn a_flipped_bit_never_yields_other_ids(byte in 0_usize..56, bit in 0_u8..8) {

@@ -113,6 +113,7 @@ fn is_time(cron: &Cron, second: u64) -> bool {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
 
     use super::*;
 
@@ -153,6 +154,8 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
         #[test]
         fn no_schedule_causes_a_panic(
             field in "([0-9]{1,2}|65535|[-*/,#?+LW]|SAT|é){1,5}",

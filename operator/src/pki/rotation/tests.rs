@@ -1,6 +1,7 @@
 //! Tests of CA rotation in a simulated cluster: golden scenarios, property tests and single cases.
 
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 use world::{AUTHORITY, Event, LEAF, World};
 
 use super::*;
@@ -27,7 +28,9 @@ fn event() -> impl Strategy<Value = Event> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, cases: 2_000, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        failure_persistence: None, cases: 2_000, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default()
+    })]
 
     #[test]
     fn members_can_always_talk_whatever_is_lost_or_late(events in prop::collection::vec(event(), 1..60)) {

@@ -11,6 +11,7 @@ use muster_api::protocol::names::Names;
 use muster_api::protocol::workload::{AuthWish, CONFIRM_MEMBERS, PEER_LISTENER, POD_TEMPLATE};
 use muster_api::values::id::HexId;
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 use serde_json::json;
 
 use super::*;
@@ -377,7 +378,9 @@ fn tls_stays_until_authentication_is_known_to_be_off() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, cases: 1_000, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        failure_persistence: None, cases: 1_000, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default()
+    })]
 
     #[test]
     #[ignore = "make long-tests: a slow search"]
