@@ -122,6 +122,8 @@ async fn starve_seat_0(release: &Release<'_>) -> Result<()> {
     strategy("RollingUpdate", json!({ "partition": 3 })).await?;
     let staged = format!("{TOO_LITTLE},etcd.upgradeCheck.override=true");
     release.helm("upgrade", &staged, false).await?;
+    // Self-healing is to meet the cure, and not the making of the fault.
+    release.suspend_healing().await;
     strategy("OnDelete", Value::Null).await?;
     kubectl.run_line("delete pod shop-etcd-0").await?;
     until("seat 0 to crash", secs(180), async || {

@@ -84,6 +84,13 @@ impl<'a> Release<'a> {
         }
     }
 
+    /// Turns self-healing off until the next upgrade.
+    pub(super) async fn suspend_healing(&self) {
+        if let Some(application) = &self.application {
+            application.suspend().await;
+        }
+    }
+
     pub(super) async fn rolled_out(&self) -> Result<()> {
         let status = self.cluster.cx.kubectl.run_line("rollout status statefulset shop-etcd");
         status.await.map(drop)
