@@ -14,9 +14,18 @@ pub(crate) async fn replace_pod(cluster: &Cluster<'_>, seat: u32) -> Result<()> 
     replace(cluster, &old, &format!("delete pod {pod} --wait=false")).await
 }
 
-/// Replaces all pods. Each rollout needs another `round`.
+/// Replaces all pods, and keeps the cluster's other flags. Each rollout needs another `round`.
 pub(crate) async fn roll_out(cluster: &Cluster<'_>, round: u32) -> Result<()> {
-    let patch = serde_json::json!({ "spec": { "etcdOptions": [format!("--max-txn-ops={}", 256 + round)] } });
+    const FLAG: &str = "--max-txn-ops";
+    let read = format!(
+        "get etcdcluster {} -o jsonpath={{.spec.etcdOptions[*]}}",
+        cluster.name()
+    );
+    let present = cluster.cx.kubectl.run_line(&read).await?;
+    let changed = format!("{FLAG}={}", 256 + round);
+    let kept = present.split_whitespace().filter(|option| !option.starts_with(FLAG));
+    let options: Vec<_> = kept.chain([changed.as_str()]).collect();
+    let patch = serde_json::json!({ "spec": { "etcdOptions": options } });
     let line = format!("patch etcdcluster {} --type=merge -p {patch}", cluster.name());
     replace(cluster, &cluster.uids().await?, &line).await
 }
