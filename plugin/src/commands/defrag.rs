@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
+use muster_api::Reason;
 use muster_api::crd::compaction::{compacts_only_periodically, outgrows_quota_after_restart};
 use muster_api::crd::defragmentation::moves_clients_first;
 use muster_api::crd::status::Role;
@@ -37,7 +38,8 @@ const MOST_LAG: u64 = 1_000;
 ///
 /// A member serves no requests during its defragmentation. With three or more members and over 128 MiB in use, it first moves
 /// its clients to the others by restarting etcd, and is skipped if that would free less than a tenth of its file. A single-member cluster is unavailable meanwhile.
-/// The command refuses to run while a member is down, joining or lagging, unless the database is full: then a quorum is enough.
+/// The command refuses to run while a member is down, joining or lagging, unless the database is full: then a quorum is enough, and no
+/// member is skipped for its size, so that the agents can clear the NOSPACE alarm.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -110,8 +112,8 @@ fn warn_of_history(look: &ClusterLook) {
     let is_postponed = compacts_only_periodically(&spec.etcd_options, spec.early_compaction.unwrap_or_default());
     if restarts && is_postponed && outgrows_quota_after_restart(used, spec.quota()) {
         tell(&format!(
-            "Warning: the restarts postpone etcd's next compaction by up to a whole retention. The {} in use can double meanwhile, \
-             and the quota is {}. If the database nears it, run `etcdctl compact`.",
+            "Warning: restarts postpone etcd's next compaction by up to a whole retention. The {} in use can double meanwhile, \
+             which leaves little or none of the quota of {}. Raise the quota, or turn earlyCompaction on.",
             bytes(used),
             bytes(spec.quota())
         ));
@@ -284,6 +286,7 @@ fn ensure_serving(shown: &ClusterDetail, counts: impl Fn(&SeatLine) -> bool, may
             _ if !counts(seat) => return None,
             _ if number >= size && !may_be_unwanted => "is being removed by a scale-down".into(),
             _ if seat.disk_fault.is_some() => "has a hung or failing disk".into(),
+            _ if seat.pod == "Running" && seat.reason == Reason::Defragmenting.name() => "is being defragmented".into(),
             _ if seat.pod != "Ready" => format!("is not ready (its pod is {})", seat.pod),
             None => match &seat.unanswered {
                 Some(error) => format!("is not responding ({error})"),
@@ -368,6 +371,11 @@ mod tests {
         assert!(refusal(|shown| shown.seats[1].lag = Some(1_001)).contains("db-1 is lagging"));
         assert!(refusal(|shown| shown.seats[1].etcd.as_mut().unwrap().learner = true).contains("learner"));
         assert!(refusal(|shown| shown.seats[1].pod = "Terminating".into()).contains("db-1 is not ready"));
+        let defragmenting = refusal(|shown| {
+            shown.seats[1].pod = "Running".into();
+            shown.seats[1].reason = Reason::Defragmenting.to_string();
+        });
+        assert!(defragmenting.contains("db-1 is being defragmented"), "{defragmenting}");
         assert!(refusal(|shown| shown.seats[1].etcd = None).contains("db-1 is not responding"));
         let troubled = ensure_whole(&detail_of(&troubled())).unwrap_err().to_string();
         assert!(
