@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Result, ensure};
+use muster_api::values::flags::limits::TXN_OPS;
 
 use crate::cluster::Cluster;
 use crate::wait::{secs, until};
@@ -16,14 +17,15 @@ pub(crate) async fn replace_pod(cluster: &Cluster<'_>, seat: u32) -> Result<()> 
 
 /// Replaces all pods, and keeps the cluster's other flags. Each rollout needs another `round`.
 pub(crate) async fn roll_out(cluster: &Cluster<'_>, round: u32) -> Result<()> {
-    const FLAG: &str = "--max-txn-ops";
     let read = format!(
         "get etcdcluster {} -o jsonpath={{.spec.etcdOptions[*]}}",
         cluster.name()
     );
     let present = cluster.cx.kubectl.run_line(&read).await?;
-    let changed = format!("{FLAG}={}", 256 + round);
-    let kept = present.split_whitespace().filter(|option| !option.starts_with(FLAG));
+    let changed = format!("{}={}", TXN_OPS.flag, 256 + round);
+    let kept = present
+        .split_whitespace()
+        .filter(|option| !option.starts_with(TXN_OPS.flag));
     let options: Vec<_> = kept.chain([changed.as_str()]).collect();
     let patch = serde_json::json!({ "spec": { "etcdOptions": options } });
     let line = format!("patch etcdcluster {} --type=merge -p {patch}", cluster.name());
