@@ -27,6 +27,11 @@ pub(crate) async fn roll_out(cluster: &Cluster<'_>, round: u32) -> Result<()> {
         .split_whitespace()
         .filter(|option| !option.starts_with(TXN_OPS.flag));
     let options: Vec<_> = kept.chain([changed.as_str()]).collect();
+    set_options(cluster, &options).await
+}
+
+/// Sets `spec.etcdOptions` to a new value, and waits for the rollout.
+pub(crate) async fn set_options(cluster: &Cluster<'_>, options: &[&str]) -> Result<()> {
     let patch = serde_json::json!({ "spec": { "etcdOptions": options } });
     let line = format!("patch etcdcluster {} --type=merge -p {patch}", cluster.name());
     replace(cluster, &cluster.uids().await?, &line).await

@@ -17,6 +17,7 @@ use crate::ctx::Ctx;
 use crate::go_client::manifest;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::many_keys::fill_with_spare;
+use crate::scenarios::shared::replace::set_options;
 use crate::scenarios::shared::sick_rounds::cases;
 use crate::scenarios::shared::steady::Load;
 use crate::wait::secs;
@@ -70,7 +71,7 @@ struct Database {
     grace_seconds: Option<u32>,
 }
 
-/// A pod needs 120 s to return on two cores, and the restarts guide asks for twice that, plus 30 s.
+/// A pod needs 120 s to return on two slow cores, and the restarts guide asks for twice that, plus 30 s.
 const USUAL: Database = Database {
     value_bytes: 1_000,
     quota: "2Gi",
@@ -126,15 +127,16 @@ impl<'a> Day<'a> {
         if let Some(seconds) = database.grace_seconds {
             manifest["spec"]["podTemplate"]["spec"]["terminationGracePeriodSeconds"] = json!(seconds);
         }
-        if let Some(entries) = database.catch_up_entries {
-            manifest["spec"]["etcdOptions"] = json!([format!("--snapshot-catchup-entries={entries}")]);
-        }
         // It is turned on for its own row.
         manifest["spec"]["defragmentation"] = json!({ "mode": "Manual" });
         cx.kubectl.apply(&manifest).await?;
         cluster.converged(3, secs(180)).await?;
         cx.watch.pause(true);
         fill_with_spare(&cluster, LIVE_KEYS, SPARE_KEYS, database.value_bytes).await?;
+        // The fill writes transactions of 100 kB, so a long log would keep the whole database in each member's memory.
+        if let Some(entries) = database.catch_up_entries {
+            set_options(&cluster, &[&format!("--snapshot-catchup-entries={entries}")]).await?;
+        }
         Ok(Self {
             load: Load::with_leases(&cluster, rate).await?,
             cluster,
