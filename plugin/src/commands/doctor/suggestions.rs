@@ -68,9 +68,11 @@ fn longer_log(cluster: &ClusterObject, detail: &ClusterDetail, writes: Option<Re
             writes.writes_per_second, writes.restart_seconds
         ),
         format!(
-            "Add {flag}={} to spec.etcdOptions. That needs about {} of memory in each member: see docs/guides/restarts.md.",
+            "Add {flag}={} to spec.etcdOptions. That needs about {} of memory in each member for writes of {}. A bulk load \
+             with large transactions needs far more, and can crash all members: see docs/guides/restarts.md.",
             log.entries,
-            bytes(log.memory)
+            bytes(log.memory),
+            bytes(writes.bytes_per_write)
         ),
     ))
 }
