@@ -1,16 +1,12 @@
 //! Another application's objects have the cluster's name or labels, and neither side affects the other.
 
-use std::collections::BTreeSet;
-
 use anyhow::{Context as _, Result, ensure};
-use k8s_openapi::api::discovery::v1::EndpointSlice;
-use kube::Api;
-use kube::api::ListParams;
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::steps::endpoints_are;
 use crate::wait::{holds, secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -96,30 +92,6 @@ fn another_etcd(cx: &Ctx, labels: &Value) -> Value {
             } },
         },
     })
-}
-
-/// Waits until a Service leads to these pods, all of them ready, and to no others.
-async fn endpoints_are(cx: &Ctx, service: &str, pods: &[&str]) -> Result<()> {
-    let api: Api<EndpointSlice> = Api::namespaced(cx.world.client.clone(), &cx.namespace);
-    let slices = ListParams::default().labels(&format!("kubernetes.io/service-name={service}"));
-    until(
-        &format!("Service {service} to lead to {pods:?}"),
-        secs(60),
-        async || {
-            let slices = api.list(&slices).await?;
-            let endpoints = slices.items.iter().flat_map(|slice| &slice.endpoints);
-            let named = endpoints.map(|endpoint| {
-                let ready = endpoint.conditions.as_ref().and_then(|conditions| conditions.ready);
-                let pod = endpoint.target_ref.as_ref().and_then(|pod| pod.name.clone());
-                (pod.unwrap_or_default(), ready == Some(true))
-            });
-            let found: BTreeSet<(String, bool)> = named.collect();
-            let wanted: BTreeSet<(String, bool)> = pods.iter().map(|pod| (pod.to_string(), true)).collect();
-            ensure!(found == wanted, "it leads to {found:?}");
-            Ok(())
-        },
-    )
-    .await
 }
 
 async fn foreign_set(cx: &Ctx) -> Result<()> {

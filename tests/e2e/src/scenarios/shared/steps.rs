@@ -1,8 +1,12 @@
 //! Common steps on an EtcdCluster: patch, back up, restore, delete, cut off, and wait for its status.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use k8s_openapi::api::discovery::v1::EndpointSlice;
+use kube::Api;
+use kube::api::ListParams;
 use serde_json::{Value, json};
 
 use super::backups::{completed, object, volume};
@@ -233,6 +237,30 @@ pub(crate) fn etcd_of(cluster: &Cluster<'_>, seat: u32) -> Result<procs::Process
     procs::find(|process| process.is_etcd_of(namespace, &name))?
         .pop()
         .with_context(|| format!("etcd of {name} does not run"))
+}
+
+/// Waits until a Service leads to these pods, all of them ready, and to no others.
+pub(crate) async fn endpoints_are(cx: &Ctx, service: &str, pods: &[&str]) -> Result<()> {
+    let api: Api<EndpointSlice> = Api::namespaced(cx.world.client.clone(), &cx.namespace);
+    let slices = ListParams::default().labels(&format!("kubernetes.io/service-name={service}"));
+    until(
+        &format!("Service {service} to lead to {pods:?}"),
+        secs(60),
+        async || {
+            let slices = api.list(&slices).await?;
+            let endpoints = slices.items.iter().flat_map(|slice| &slice.endpoints);
+            let named = endpoints.map(|endpoint| {
+                let ready = endpoint.conditions.as_ref().and_then(|conditions| conditions.ready);
+                let pod = endpoint.target_ref.as_ref().and_then(|pod| pod.name.clone());
+                (pod.unwrap_or_default(), ready == Some(true))
+            });
+            let found: BTreeSet<(String, bool)> = named.collect();
+            let wanted: BTreeSet<(String, bool)> = pods.iter().map(|pod| (pod.to_string(), true)).collect();
+            ensure!(found == wanted, "it leads to {found:?}");
+            Ok(())
+        },
+    )
+    .await
 }
 
 pub(crate) async fn has_event(cx: &Ctx, reason: &str) -> Result<()> {
