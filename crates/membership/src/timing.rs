@@ -115,6 +115,8 @@ pub const BIRTH_RECORD_INTERVAL_AT_REST: Duration = Duration::from_secs(300);
 
 /// How long a read of the local etcd, or a write to its volume, may be pending before the agent looks into it.
 pub const TIME_TO_SUSPECT: Duration = Duration::from_millis(1_500);
+/// etcd's request timeout, with its default election timeout. A member fails a write that it has not applied by then.
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(7);
 /// How long a member may be stuck beside a quorum before its pod leaves the Service.
 pub(crate) const TIME_TO_WITHDRAW: Duration = Duration::from_secs(3);
 /// The shortest time from then until its restart. kube-proxy needs it too, or clients would reconnect to the same pod.

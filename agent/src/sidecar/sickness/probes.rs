@@ -20,8 +20,6 @@ use crate::volume::{VolumeError, probe};
 /// The intervals between reads, and between writes while etcd serves.
 const READ_INTERVAL: Duration = Duration::from_secs(1);
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
-/// A late response still shows that etcd serves. Without a leader, etcd itself gives up after 7 s.
-const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a read may be pending before etcd and the disk are examined.
 const PATIENCE: Duration = Duration::from_millis(750);
 /// The interval between examinations of an etcd that has not served yet.
@@ -46,7 +44,8 @@ pub(super) async fn read(shared: Arc<Sickness>) {
     while signs.subscribe().wait_for(|it| it.has_started).await.is_ok() {
         let mut since = ctx.now();
         signs.send_modify(|it| since = *it.unserved_since.get_or_insert(since));
-        if serves(&connections, &address, READ_TIMEOUT).await {
+        let within = signs.borrow().read_timeout();
+        if serves(&connections, &address, within).await {
             signs.send_modify(|it| it.unserved_since = None);
             sleep(READ_INTERVAL).await;
         } else {

@@ -53,8 +53,8 @@ impl Incident {
             .vitals
             .filter(|vitals| vitals.at >= self.since && now.since(vitals.at) <= FRESHNESS);
         self.note_vitals(signs, vitals, now);
-        // The last part of the minute is for the two proofs, which may be that far apart.
-        let is_out_of_time = self.waited >= LONGEST_BUSY_TIME - LONGEST_CONFIRMATION + signs.election_slack;
+        // The last part of the minute is for the two proofs, which may be that far apart. `step` adds the election slack.
+        let is_out_of_time = self.waited >= LONGEST_BUSY_TIME - LONGEST_CONFIRMATION;
         let has_no_excuse = is_out_of_time && vitals.is_some() && !self.meter.has_long_work(now);
         self.note_progress(signs, has_no_excuse, now);
         // This needs no response from the pod, which may be slow on a busy node.

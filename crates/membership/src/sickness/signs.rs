@@ -5,7 +5,9 @@ use std::time::Duration;
 use super::witnesses::Others;
 use crate::busy::Vitals;
 use crate::quorum::quorum;
-use crate::timing::{LONGEST_PROOF_LIFETIME, SHORTEST_PROOF_LIFETIME, TIME_TO_SUSPECT, TIME_TO_WITHDRAW};
+use crate::timing::{
+    LONGEST_PROOF_LIFETIME, REQUEST_TIMEOUT, SHORTEST_PROOF_LIFETIME, TIME_TO_SUSPECT, TIME_TO_WITHDRAW,
+};
 use crate::types::{BirthPhase, Defragmentation, Launcher, Observed, Time};
 
 /// Everything that the rule is based on.
@@ -27,7 +29,7 @@ pub struct Signs {
     pub election_slack: Duration,
     /// Since when etcd has had no leader.
     pub leaderless_since: Option<Time>,
-    /// When the first linearizable read after the last successful one was sent.
+    /// When the first linearizable read after the last successful one was sent. See [`Self::read_timeout`].
     pub unserved_since: Option<Time>,
     /// The last look at an etcd that does not serve.
     pub vitals: Option<Vitals>,
@@ -105,6 +107,13 @@ impl Signs {
             let votes = list.voters().any(|(id, _)| Some(*id) == own.map(|it| it.member));
             self.voters = if votes { list.voters().count() } else { 0 };
         }
+    }
+
+    /// How soon a read must return to show that the member serves. One that is further behind still completes reads, but fails
+    /// every write.
+    #[must_use]
+    pub fn read_timeout(&self) -> Duration {
+        REQUEST_TIMEOUT + self.election_slack
     }
 
     /// Whether it is worth asking if the others serve without this member.

@@ -184,6 +184,23 @@ fn a_busy_member_lets_its_clients_go_after_a_minute_and_only_once() {
 }
 
 #[test]
+fn a_read_that_outlasts_etcds_request_timeout_does_not_start_the_minute_again() {
+    let with_reads_of = |latency: u64, election_seconds: u64| {
+        restarts(|signs, millis| {
+            counters(signs).commits = millis;
+            signs.election_slack = crate::timing::election_slack(Duration::from_secs(election_seconds));
+            if Duration::from_millis(latency) <= signs.read_timeout() {
+                signs.unserved_since = Some(at(millis - millis % latency));
+            }
+        })
+    };
+    assert_eq!(with_reads_of(6_750, 1), [0; 0]);
+    assert_eq!([with_reads_of(7_250, 1), with_reads_of(29_250, 1)], [[60_000]; 2]);
+    assert_eq!(with_reads_of(24_750, 10), [0; 0]);
+    assert_eq!(with_reads_of(25_250, 10), [78_000]);
+}
+
+#[test]
 fn a_busy_member_needs_the_same_proofs() {
     let with_proofs_from = |first: u64| {
         restarts(|signs, millis| {

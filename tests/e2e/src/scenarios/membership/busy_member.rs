@@ -18,7 +18,7 @@ use crate::go_client::{member_urls, service_url};
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::many_keys::{fill, metric};
 use crate::scenarios::shared::steady::{Group, Load, Request};
-use crate::scenarios::shared::steps::{cut_off, etcd_of};
+use crate::scenarios::shared::steps::{cut_off, endpoints_are, etcd_of};
 use crate::wait::{secs, until, until_every};
 use crate::{agent, sick};
 
@@ -43,6 +43,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "busy-for-ever",
         "a follower with a slow disk falls ever further behind: its status names the work, and its clients are back within 80 s",
         ever_further_behind
+    )
+    .alone()
+    .needs(&[Tool::ClientLoad]),
+    scenario!(
+        Hard,
+        "busy-late-responses",
+        "a follower with a slow disk stays about 10 s behind, so its writes time out but its reads return: its clients are back within 80 s",
+        steadily_behind
     )
     .alone()
     .needs(&[Tool::ClientLoad]),
@@ -170,23 +178,59 @@ async fn backlog(cx: &Ctx) -> Result<()> {
 }
 
 async fn ever_further_behind(cx: &Ctx) -> Result<()> {
-    let cluster = create(cx, json!({})).await?;
-    let members = member_urls(&cluster, 0..3);
-    // The Service gives each client one member, so some get the slow one.
-    let clients = [Group::of("Service", 20, &[service_url(&cluster)], 1, Request::Put)];
-    let mut load = Load::start(&cluster, &clients, 2, &members[..1]).await?;
-    let (ip, pod) = (cluster.pod(1).await?.ip.context("no address")?, cluster.path(1));
-    cx.fault_at_end(&format!("fast-disk {pod} etcd"));
-    cx.fault(&format!("slow-disk {pod} etcd 100")).await?;
+    lets_its_clients_go(cx, f64::INFINITY).await
+}
+
+async fn steadily_behind(cx: &Ctx) -> Result<()> {
+    // The slow follower applies about four revocations a second.
+    lets_its_clients_go(cx, 45.0).await
+}
+
+/// Starts clients of the Service, which gives each of them one member. Returns once the member at `ip` has one.
+async fn load_that_reaches(cluster: &Cluster<'_>, ip: &str) -> Result<Load> {
+    const PUTS: &str =
+        r#"grpc_server_started_total{grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"}"#;
+    endpoints_are(cluster.cx, "demo", &["demo-0", "demo-1", "demo-2"]).await?;
+    // kube-proxy updates its rules at most once a second.
+    sleep(secs(2)).await;
+    let clients = [Group::of("Service", 20, &[service_url(cluster)], 1, Request::Put)];
+    let load = Load::start(cluster, &clients, 2, &member_urls(cluster, 0..1)).await?;
+    until("clients to write at the follower", secs(20), async || {
+        ensure!(metric(ip, PUTS).await? >= 3.0, "none does");
+        Ok(())
+    })
+    .await?;
+    Ok(load)
+}
+
+/// Revokes 20 leases a second at seat 0, whenever the member at `ip` has fewer than `backlog` of them left to apply.
+async fn revoke_leases(cluster: &Cluster<'_>, ip: &str, backlog: f64) -> Result<()> {
     let mut client = connect(&cluster.address(0).await?).await?;
-    let revocations = async {
-        let mut ticks = tokio::time::interval(Duration::from_millis(50));
-        loop {
-            ticks.tick().await;
+    let mut ticks = tokio::time::interval(Duration::from_millis(50));
+    let (mut sent, mut applied) = (0.0, 0.0);
+    loop {
+        ticks.tick().await;
+        if sent - applied < backlog {
             let lease = client.lease_grant(60, None).await?.id();
             client.lease_revoke(lease).await?;
+            sent += 1.0;
+        } else {
+            sleep(Duration::from_millis(250)).await;
+            // The member has no metrics while it restarts.
+            applied = metric(ip, "etcd_debugging_lease_revoked_total")
+                .await
+                .unwrap_or(applied);
         }
-    };
+    }
+}
+
+/// Checks that a follower that falls behind by up to `backlog` revocations is restarted after a minute.
+async fn lets_its_clients_go(cx: &Ctx, backlog: f64) -> Result<()> {
+    let cluster = create(cx, json!({})).await?;
+    let (ip, pod) = (cluster.pod(1).await?.ip.context("no address")?, cluster.path(1));
+    let mut load = load_that_reaches(&cluster, &ip).await?;
+    cx.fault_at_end(&format!("fast-disk {pod} etcd"));
+    cx.fault(&format!("slow-disk {pod} etcd 100")).await?;
     let restart = async {
         until("the status to name the work", secs(40), async || {
             let report = agent::status(&ip).await?;
@@ -204,7 +248,7 @@ async fn ever_further_behind(cx: &Ctx) -> Result<()> {
     };
     let report = tokio::select! {
         report = restart => report?,
-        result = revocations => return result,
+        result = revoke_leases(&cluster, &ip, backlog) => return result,
     };
     cx.note(format!("the longest pause was {:.1} s", report.pause()));
     let has_ended = report
