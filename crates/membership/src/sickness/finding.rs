@@ -56,7 +56,9 @@ impl Finding {
                 let cause = if *has_leader {
                     "etcd is stuck or overloaded; check its log, its CPU and its disk"
                 } else {
-                    "it has no connection to their leader, and returns when it has one; check the network between the pods"
+                    // A starting etcd reports no leader until it has applied a backlog that includes a membership change.
+                    "it knows no leader, and returns when it does; check the network between the pods, or its disk and its log \
+                     if it has restarted with a backlog of writes"
                 };
                 let why = format!("this member cannot serve, but a quorum of the other voters does: {cause}");
                 (Reason::CannotServe, why)

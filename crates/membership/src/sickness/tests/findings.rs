@@ -32,6 +32,13 @@ fn a_lost_quorum_is_reported_only_while_the_others_are_not_known_to_serve() {
 }
 
 #[test]
+fn a_member_without_a_leader_may_be_cut_off_or_replaying_its_log() {
+    let finding = Finding::Alone { has_leader: false };
+    let (_, why) = finding.replacing(Some(Reason::NoQuorum), &me()).unwrap();
+    assert!(why.contains("network") && why.contains("backlog"), "{why}");
+}
+
+#[test]
 fn the_status_names_the_work_of_a_busy_member() {
     let from_a_minute = |decided, work| {
         reports(decided, |signs, millis| {
