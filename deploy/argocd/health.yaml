@@ -3,12 +3,13 @@
 #   kubectl --namespace argocd patch configmap argocd-cm --type merge --patch-file deploy/argocd/health.yaml
 #
 # This is a patch and not a whole ConfigMap, because `kubectl apply` would remove Argo CD's other settings.
-# The scripts use no string functions, so they do not need useOpenLibs.
+# The scripts use no string functions, so they do not need useOpenLibs. Without that, `os` is a module and not a global.
 #
 # A sync wave ends only on Healthy or Degraded, and until then Argo CD applies no later commit. So nothing is Suspended, and what a
 # commit can cause is Progressing for at most 15 min.
 data:
   resource.customizations.health.etcd.etcd.io_EtcdCluster: |
+    local os = require("os")
     if obj.metadata.deletionTimestamp ~= nil then
       return { status = "Progressing", message = "The EtcdCluster is being deleted." }
     end
@@ -48,6 +49,7 @@ data:
     return health(waiting, ready)
 
   resource.customizations.health.etcd.etcd.io_EtcdBackup: |
+    local os = require("os")
     if obj.metadata.deletionTimestamp ~= nil then
       return { status = "Progressing", message = "The EtcdBackup is being deleted." }
     end
@@ -69,6 +71,7 @@ data:
     return { status = "Progressing", message = status.message or ("The backup is in phase " .. status.phase .. ".") }
 
   resource.customizations.health.etcd.etcd.io_EtcdBackupSchedule: |
+    local os = require("os")
     if obj.metadata.deletionTimestamp ~= nil then
       return { status = "Progressing", message = "The EtcdBackupSchedule is being deleted." }
     end
