@@ -4,15 +4,14 @@
 #
 # This is a patch and not a whole ConfigMap, because `kubectl apply` would remove Argo CD's other settings.
 # The scripts use no string functions, so they do not need useOpenLibs. Without that, `os` is a module and not a global.
+# `long_ago` is 15 min ago in UTC, which sorts as text. Argo CD's os.date ignores `!` if it is given a time, so the time is shifted instead.
 #
 # A sync wave ends only on Healthy or Degraded, and until then Argo CD applies no later commit. So nothing is Suspended, and what a
 # commit can cause is Progressing for at most 15 min.
 data:
   resource.customizations.health.etcd.etcd.io_EtcdCluster: |
     local os = require("os")
-    if obj.metadata.deletionTimestamp ~= nil then
-      return { status = "Progressing", message = "The EtcdCluster is being deleted." }
-    end
+    local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 15 * 60)
 
     -- The Ready condition, and all conditions that are true.
     local ready, active = nil, {}
@@ -28,8 +27,7 @@ data:
     if ready == nil or ready.observedGeneration ~= obj.metadata.generation then
       return { status = "Progressing", message = "Waiting for the operator to reconcile the spec." }
     end
-    -- Times in UTC sort as text.
-    local is_overdue = ready.lastTransitionTime < os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 15 * 60)
+    local is_overdue = ready.lastTransitionTime < long_ago
     local waiting = is_overdue and "Degraded" or "Progressing"
     if active.Stalled then return health("Degraded", active.Stalled) end
 
@@ -50,9 +48,7 @@ data:
 
   resource.customizations.health.etcd.etcd.io_EtcdBackup: |
     local os = require("os")
-    if obj.metadata.deletionTimestamp ~= nil then
-      return { status = "Progressing", message = "The EtcdBackup is being deleted." }
-    end
+    local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 15 * 60)
 
     local status = obj.status or {}
     if status.phase == nil then
@@ -65,16 +61,14 @@ data:
     if status.phase == "Completed" then
       return { status = "Healthy", message = "The snapshot is stored as " .. (snapshot.key or "unknown") .. "." }
     end
-    if status.phase == "Pending" and obj.metadata.creationTimestamp < os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 15 * 60) then
+    if status.phase == "Pending" and obj.metadata.creationTimestamp < long_ago then
       return { status = "Degraded", message = status.message or "The backup is still Pending." }
     end
     return { status = "Progressing", message = status.message or ("The backup is in phase " .. status.phase .. ".") }
 
   resource.customizations.health.etcd.etcd.io_EtcdBackupSchedule: |
     local os = require("os")
-    if obj.metadata.deletionTimestamp ~= nil then
-      return { status = "Progressing", message = "The EtcdBackupSchedule is being deleted." }
-    end
+    local long_ago = os.date("%Y-%m-%dT%H:%M:%SZ", os.time(os.date("!*t")) - 15 * 60)
 
     local status = obj.status or {}
     if status.observedGeneration ~= obj.metadata.generation then
@@ -85,7 +79,7 @@ data:
     if obj.spec.suspend then return { status = "Healthy", message = "The schedule is suspended." } end
     if status.reason == "Hibernated" then return { status = "Healthy", message = status.message } end
 
-    local is_new = obj.metadata.creationTimestamp >= os.date("!%Y-%m-%dT%H:%M:%SZ", os.time() - 15 * 60)
+    local is_new = obj.metadata.creationTimestamp >= long_ago
     if status.reason == "ClusterNotRunning" and is_new then return { status = "Progressing", message = status.message } end
     -- The CronJob of a paused cluster keeps running.
     if status.reason ~= nil and status.reason ~= "Paused" then

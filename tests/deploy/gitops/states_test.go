@@ -49,7 +49,7 @@ var verdicts = map[string]map[string]verdict{
 		"stalled-rejected":       {"Degraded", "Failed", "denied by a policy"},
 		"stalled-retaining":      {"Degraded", "InProgress", "denied by a policy"},
 		"stalled-stale":          {"Progressing", "InProgress", "Waiting for the operator"},
-		"deleting":               {"Progressing", "Terminating", "being deleted"},
+		"deleting":               {"Progressing", "Terminating", "Pending deletion"},
 	},
 	"EtcdBackup": {
 		"new":             {"Progressing", "Unknown", "Waiting for the operator"},
@@ -60,7 +60,7 @@ var verdicts = map[string]map[string]verdict{
 		"completed":       {"Healthy", "Current", "ns/db/20250101T000000Z-12"},
 		"doubtful":        {"Degraded", "Failed", "No quorum"},
 		"failed":          {"Degraded", "Failed", "denied access"},
-		"deleting":        {"Progressing", "InProgress", "being deleted"},
+		"deleting":        {"Progressing", "InProgress", "Pending deletion"},
 	},
 	"EtcdBackupSchedule": {
 		"new":                    {"Progressing", "InProgress", "Waiting for the operator"},
@@ -76,7 +76,7 @@ var verdicts = map[string]map[string]verdict{
 		"invalid":                {"Degraded", "Failed", "Europe/Viena"},
 		"invalid-stale":          {"Progressing", "InProgress", "Waiting for the operator"},
 		"corrected":              {"Healthy", "Current", "No backup"},
-		"deleting":               {"Progressing", "InProgress", "being deleted"},
+		"deleting":               {"Progressing", "InProgress", "Pending deletion"},
 	},
 }
 
