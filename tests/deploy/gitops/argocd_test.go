@@ -1,22 +1,41 @@
 package gitops
 
 import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	lua "github.com/yuin/gopher-lua"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
 )
 
-// goldenTime is the time of each golden status.
-var goldenTime = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
+// argoCD is the path of the program argocd.
+type argoCD string
 
-// script returns the health check for an object, by the key under which Argo CD looks for it in argocd-cm.
-func script(t *testing.T, object *unstructured.Unstructured) string {
+// forEachArgoCD runs a subtest with the oldest and the newest Argo CD.
+func forEachArgoCD(t *testing.T, test func(*testing.T, argoCD)) {
+	for _, major := range []string{"2", "3"} {
+		command := exec.Command("../../../hack/argocd.sh", major)
+		command.Stderr = os.Stderr
+		path, err := command.Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Run("v"+major, func(t *testing.T) {
+			t.Parallel()
+			test(t, argoCD(strings.TrimSpace(string(path))))
+		})
+	}
+}
+
+// settings returns the ConfigMap argocd-cm with the health checks.
+func settings(t *testing.T) map[string]any {
 	t.Helper()
 	// Strict, because with apiVersion and kind the patch could be applied, which would remove Argo CD's settings.
 	var patch struct {
@@ -25,102 +44,90 @@ func script(t *testing.T, object *unstructured.Unstructured) string {
 	if err := yaml.UnmarshalStrict(read(t, "../../../deploy/argocd/health.yaml"), &patch); err != nil {
 		t.Fatal(err)
 	}
-	key := "resource.customizations.health." + object.GroupVersionKind().Group + "_" + object.GetKind()
-	if patch.Data[key] == "" {
-		t.Fatalf("there is no %s", key)
-	}
-	return patch.Data[key]
+	return map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": "argocd-cm"}, "data": patch.Data}
 }
 
-// argoHealth runs a health check as Argo CD does without useOpenLibs (util/lua/lua.go): with the libraries package, base
-// and table, os.time and os.date, and the global obj. The object was created, and its status last changed, `age` ago.
-func argoHealth(t *testing.T, object *unstructured.Unstructured, age time.Duration) (status, message string) {
+// withAge returns a copy of the object that was created, and whose conditions last changed, that long ago.
+func withAge(object *unstructured.Unstructured, age time.Duration) *unstructured.Unstructured {
+	since := time.Now().Add(-age)
+	object = object.DeepCopy()
+	object.SetCreationTimestamp(metav1.NewTime(since))
+	field, _, _ := unstructured.NestedFieldNoCopy(object.Object, "status", "conditions")
+	conditions, _ := field.([]any)
+	for _, condition := range conditions {
+		condition.(map[string]any)["lastTransitionTime"] = since.UTC().Format(time.RFC3339)
+	}
+	return object
+}
+
+// writeJSON returns the path of a new file with the value.
+func writeJSON(t *testing.T, value any) string {
 	t.Helper()
-	object.SetCreationTimestamp(metav1.NewTime(goldenTime))
-	state := lua.NewState(lua.Options{SkipOpenLibs: true})
-	defer state.Close()
-	for _, open := range []lua.LGFunction{lua.OpenPackage, lua.OpenBase, lua.OpenTable} {
-		state.Push(state.NewFunction(open))
-		state.Call(0, 0)
-	}
-	state.Push(state.NewFunction(lua.OpenOs))
-	state.Call(0, 0)
-	now := func(state *lua.LState) int {
-		state.Push(lua.LNumber(goldenTime.Add(age).Unix()))
-		return 1
-	}
-	library := state.SetFuncs(state.NewTable(), map[string]lua.LGFunction{"time": now})
-	library.RawSetString("date", state.GetField(state.GetGlobal("os"), "date"))
-	state.SetGlobal("os", library)
-	state.SetGlobal("obj", toLua(state, object.Object))
-	if err := state.DoString(script(t, object)); err != nil {
+	text, err := json.Marshal(value)
+	if err != nil {
 		t.Fatal(err)
 	}
-	health, ok := state.Get(-1).(*lua.LTable)
-	if !ok {
-		t.Fatalf("the script returned %v instead of a table", state.Get(-1))
+	path := filepath.Join(t.TempDir(), "object.json")
+	if err := os.WriteFile(path, text, 0o600); err != nil {
+		t.Fatal(err)
 	}
-	return lua.LVAsString(health.RawGetString("status")), lua.LVAsString(health.RawGetString("message"))
+	return path
 }
 
-// toLua converts a JSON value. As in Argo CD, a null is the same as a missing field.
-func toLua(state *lua.LState, value any) lua.LValue {
-	switch value := value.(type) {
-	case bool:
-		return lua.LBool(value)
-	case int64:
-		return lua.LNumber(value)
-	case float64:
-		return lua.LNumber(value)
-	case string:
-		return lua.LString(value)
-	case []any:
-		table := state.NewTable()
-		for _, item := range value {
-			table.Append(toLua(state, item))
-		}
-		return table
-	case map[string]any:
-		table := state.NewTable()
-		for name, field := range value {
-			table.RawSetString(name, toLua(state, field))
-		}
-		return table
+var printedHealth = regexp.MustCompile(`(?m)^STATUS: (.*)\nMESSAGE: (.*)$`)
+
+// health has Argo CD rate an object. The command needs no cluster.
+func (program argoCD) health(t *testing.T, object *unstructured.Unstructured) (status, message string) {
+	t.Helper()
+	command := exec.Command(string(program), "admin", "settings", "resource-overrides", "health",
+		writeJSON(t, object.Object), "--argocd-cm-path", writeJSON(t, settings(t)))
+	// The checks must not depend on the controller's time zone.
+	command.Env = []string{"HOME=" + t.TempDir(), "TZ=Asia/Tokyo"}
+	output, err := command.CombinedOutput()
+	found := printedHealth.FindStringSubmatch(string(output))
+	if err != nil || found == nil {
+		t.Fatalf("%v: %s", err, output)
 	}
-	return lua.LNil
+	return found[1], found[2]
 }
 
 func TestArgoCDRatesEveryStateAndSaysWhy(t *testing.T) {
-	forEachState(t, func(t *testing.T, object *unstructured.Unstructured, want verdict) {
-		status, message := argoHealth(t, object, 14*time.Minute)
-		if status != want.argo || !strings.Contains(message, want.message) {
-			t.Errorf("got %s (%q), want %s with %q", status, message, want.argo, want.message)
-		}
+	forEachArgoCD(t, func(t *testing.T, program argoCD) {
+		forEachState(t, func(t *testing.T, object *unstructured.Unstructured, want verdict) {
+			status, message := program.health(t, withAge(object, 13*time.Minute))
+			if status != want.argo || !strings.Contains(message, want.message) {
+				t.Errorf("got %s (%q), want %s with %q", status, message, want.argo, want.message)
+			}
+		})
 	})
 }
 
 // The CRDs of earlier releases have no default status.
 func TestArgoCDWaitsForAnObjectWithoutAStatus(t *testing.T) {
-	for kind := range verdicts {
-		object := golden(t, kind)["new"]
-		delete(object.Object, "status")
-		if status, message := argoHealth(t, object, 0); status != "Progressing" {
-			t.Errorf("%s: got %s (%q)", kind, status, message)
+	forEachArgoCD(t, func(t *testing.T, program argoCD) {
+		for kind := range verdicts {
+			object := withAge(golden(t, kind)["new"], 0)
+			delete(object.Object, "status")
+			if status, message := program.health(t, object); status != "Progressing" {
+				t.Errorf("%s: got %s (%q)", kind, status, message)
+			}
 		}
-	}
+	})
 }
 
 // A sync wave ends only on Healthy or Degraded. No commit can end a wait for the operator or for a deletion, and a Job has a deadline.
 func TestNoStateHoldsUpASyncForEver(t *testing.T) {
 	endsByItself := regexp.MustCompile(`/(new|.*-stale|deleting|running|retrying)$`)
-	forEachState(t, func(t *testing.T, object *unstructured.Unstructured, want verdict) {
-		expected := want.argo
-		if expected != "Healthy" && !endsByItself.MatchString(t.Name()) {
-			expected = "Degraded"
-		}
-		if status, message := argoHealth(t, object, 16*time.Minute); status != expected {
-			t.Errorf("got %s (%q), want %s", status, message, expected)
-		}
+	forEachArgoCD(t, func(t *testing.T, program argoCD) {
+		forEachState(t, func(t *testing.T, object *unstructured.Unstructured, want verdict) {
+			expected := want.argo
+			if expected != "Healthy" && !endsByItself.MatchString(t.Name()) {
+				expected = "Degraded"
+			}
+			if status, message := program.health(t, withAge(object, 16*time.Minute)); status != expected {
+				t.Errorf("got %s (%q), want %s", status, message, expected)
+			}
+		})
 	})
 }
 

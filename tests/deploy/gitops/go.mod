@@ -5,7 +5,6 @@ go 1.26.0
 require (
 	github.com/fluxcd/cli-utils v1.2.2
 	github.com/google/cel-go v0.26.1
-	github.com/yuin/gopher-lua v1.1.2
 	k8s.io/apimachinery v0.36.2
 )
 
