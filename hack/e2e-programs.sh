@@ -11,8 +11,10 @@ programs=$(target/debug/muster-e2e programs "$@")
 for program in $programs; do
 	case $program in
 	applications) hack/applications.sh install ;;
+	argocd) { hack/argocd.sh && hack/argocd.sh redis && hack/helm.sh 3; } >/dev/null ;;
 	busybox) hack/busybox-image.sh >/dev/null ;;
 	client-load) (cd tests/tools/client-load && go build -o "$ROOT/out/client-load" .) ;;
+	flux) hack/flux.sh >/dev/null && "$TESTBED" build helm-controller ;;
 	helm) hack/helm.sh >/dev/null ;;
 	helm3) hack/helm.sh 3 >/dev/null ;;
 	jetcd | vault) hack/applications.sh install "$program" ;;

@@ -2,32 +2,19 @@
 # Flux's helm-controller, as a process beside the control plane. There is no source-controller: a test serves the chart, and writes
 # the status of its HelmChart.
 
-# source_definition KIND PLURAL: a CRD without a schema
-source_definition() {
-	cat <<-YAML
-		---
-		apiVersion: apiextensions.k8s.io/v1
-		kind: CustomResourceDefinition
-		metadata: {name: $2.source.toolkit.fluxcd.io}
-		spec:
-		  group: source.toolkit.fluxcd.io
-		  names: {kind: $1, plural: $2}
-		  scope: Namespaced
-		  versions:
-		    - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
-	YAML
-}
-
 flux_definitions() {
 	cat "$(bin helm-controller)"/*.yaml
-	source_definition HelmChart helmcharts
-	source_definition OCIRepository ocirepositories
+	open_definition source.toolkit.fluxcd.io/v1 HelmChart helmcharts "status: {}"
+	open_definition source.toolkit.fluxcd.io/v1 OCIRepository ocirepositories
 }
 
 helm_controller() {
 	case ${1:-} in
 	up)
 		[[ -d $(bin helm-controller) ]] || die "helm-controller is not built; run: $0 build helm-controller"
+		# Several scenarios start it at once.
+		exec 8>"$RUN/helm-controller.lock"
+		flock 8
 		flux_definitions | k apply --server-side -f - >/dev/null
 		flux_definitions | k wait --for=condition=Established -f - >/dev/null
 		ensure helm-controller launch_cp helm-controller env KUBECONFIG="$CONF/admin.kubeconfig" \
