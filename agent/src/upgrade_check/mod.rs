@@ -3,7 +3,7 @@
 //! Without the operator, Kubernetes replaces the pods. It starts with the highest one even while another is down, and ignores the
 //! PodDisruptionBudget. `read` and `password` gather the facts, and the pure `decide` judges them. If a release is to cure an
 //! outage, `restart` deletes the pods that would keep it from taking effect. `own_secret` decides whether Helm keeps
-//! the Secret of an earlier revision.
+//! the Secret of an earlier revision, and `event` records a refusal.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -21,6 +21,7 @@ use crate::kubernetes::{ApiClock, connect};
 use crate::net::request_counts::RequestCounts;
 
 mod decide;
+mod event;
 mod facts;
 mod own_secret;
 mod password;
@@ -123,6 +124,7 @@ impl UpgradeCheck {
         let cure = refusal.cure.map(|cure| format!(" Or, {}.", cure.message(site)));
         let last_resort = if refusal.kind == Kind::Impossible { "" } else { OVERRIDE };
         tracing::error!("Refused: {}.{}{last_resort}", refusal.cause, cure.unwrap_or_default());
+        event::record(&client, &names, &refusal.cause).await;
         Ok(ExitCode::FAILURE)
     }
 }

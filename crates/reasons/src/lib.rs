@@ -256,6 +256,7 @@ reasons! {
     UnreadableObject: Condition OperatorEvent Backup, Neutral, "This operator release cannot decode the EtcdCluster; the message names the field.";
     Unschedulable: Condition OperatorEvent Backup, Transient, "The scheduler cannot find a node for a pod.";
     Updating: Condition, Neutral, "A change is being applied: pods are replaced one at a time, or the message says what the change waits for.";
+    UpgradeRefused: AgentEvent, Neutral, "The etcd chart's check refused a Helm upgrade or rollback; the message gives the cause.";
     UpgradedWithoutBackup: OperatorEvent, Neutral, "An etcd minor version upgrade started without a backup because the cluster has no backup schedule.";
     UserInvalid: User, Neutral, "The user's entry in spec.users is invalid, so its Secret stays as it was.";
     UserPending: User, Neutral, "The user's Secret is being written, or the leader's agent has yet to apply the user.";

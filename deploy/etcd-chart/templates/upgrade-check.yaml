@@ -89,6 +89,9 @@ rules:
     resources: [persistentvolumeclaims]
     resourceNames: [{{ range until 9 }}data-{{ $name }}-{{ . }}, {{ end }}]
     verbs: [get]
+  - apiGroups: [events.k8s.io]
+    resources: [events]
+    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

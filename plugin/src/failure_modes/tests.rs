@@ -86,6 +86,7 @@ const WITHOUT_MODE: &[Reason] = &[
     R::StoreSilent,
     R::Unknown,
     R::Updating,
+    R::UpgradeRefused,
     R::UpgradedWithoutBackup,
     R::UserPending,
     R::UserReady,

@@ -83,8 +83,10 @@ fn the_reasons_of_the_core_are_those_that_the_table_has_for_seats() {
 
 #[test]
 fn the_reasons_of_the_agents_events_are_those_that_the_table_has_for_them() {
-    let events = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/kubernetes/events/log.rs");
     let folder = tempfile::tempdir().unwrap();
-    std::fs::copy(events, folder.path().join("log.rs")).unwrap();
+    for file in ["src/kubernetes/events/log.rs", "src/upgrade_check/event.rs"] {
+        let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
+        std::fs::copy(&source, folder.path().join(source.file_name().unwrap())).unwrap();
+    }
     assert_eq!(named(folder.path()), listed(Place::AgentEvent));
 }
