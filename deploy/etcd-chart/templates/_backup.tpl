@@ -1,6 +1,6 @@
 {{/*
 The template of a pod that runs muster-backup, as YAML. Takes a map with the root context, the command, its further arguments,
-and the store as a url or as a claim with a subPath. A restore adds environment variables, and the cluster's own store if that is on the same PVC.
+and the store as a url or as a claim with a subPath. A restore adds environment variables, the file that it names, and the cluster's own store if that is on the same PVC.
 */}}
 {{- define "muster-etcd.backupPod" -}}
 {{- $root := .root }}
@@ -40,11 +40,7 @@ spec:
   {{- /* Only the cluster's own store changes its owner. Another cluster may be saving to any other. */}}
   {{- $isOwnClaim := and $values.enabled .store.claim (eq (tpl .store.claim $root) (tpl ($values.pvc.existingClaim | default "") $root)) }}
   {{- if and $root.Values.volumePermissions.enabled $isOwnClaim }}
-  {{- $permissions := include "muster-etcd.volumePermissions" $root | fromYaml }}
-  {{- /* A share may refuse chown although everyone can write to it. */}}
-  {{- $_ := set $permissions "command" (list "sh" "-c" (print (join " " $permissions.command) " || true")) }}
-  {{- $_ := set $permissions "volumeMounts" (list (dict "name" "backups" "mountPath" "/data" "subPath" ($values.pvc.subPath | default ""))) }}
-  initContainers: [{{ toJson $permissions }}]
+  initContainers: [{{ include "muster-etcd.storePermissions" . }}]
   {{- end }}
   containers:
     - name: {{ .command }}
@@ -77,6 +73,33 @@ spec:
     {{- range $folder, $secret := $secrets }}
     - {name: {{ $folder }}, secret: {secretName: {{ quote $secret }}}}
     {{- end }}
+{{- end }}
+
+{{/*
+The init container of volumePermissions for the cluster's own PVC, as JSON. Takes the map of muster-etcd.backupPod.
+
+Other programs may use that PVC, so only the cluster's folder changes its owner. A share may refuse chown although everyone can write to
+it. A new folder is then removed again, and muster-backup creates it.
+*/}}
+{{- define "muster-etcd.storePermissions" -}}
+{{- $root := .root }}
+{{- $container := include "muster-etcd.volumePermissions" $root | fromYaml }}
+{{- $owner := include "muster-etcd.volumeOwner" $root }}
+{{- $script := list `for folder in "$2" "$2/$3"; do if mkdir "$folder" 2>/dev/null; then chown "$1" "$folder" || rmdir "$folder"; fi; done` `chown -R "$1" "$2/$3"` }}
+{{- $arguments := list $owner "/data/$(POD_NAMESPACE)" (include "muster-etcd.name" $root) }}
+{{- $mounts := list (dict "name" "backups" "mountPath" "/data" "subPath" ($root.Values.disasterRecovery.pvc.subPath | default "")) }}
+{{- /* etcdctl saves a file that only its user can read. */}}
+{{- with .file }}
+{{- $script = append $script `[ -f "$4" ] && chgrp "${1#*:}" "$4" && chmod g+r "$4"` }}
+{{- $arguments = append $arguments (print "/source/" .) }}
+{{- $mounts = append $mounts (dict "name" "backups" "mountPath" "/source" "subPath" ($.store.subPath | default "")) }}
+{{- $capabilities := $container.securityContext.capabilities }}
+{{- $_ := set $capabilities "add" (append $capabilities.add "FOWNER") }}
+{{- end }}
+{{- $_ := set $container "command" (concat (list "sh" "-c" (append $script "true" | join "\n") "sh") $arguments) }}
+{{- $_ := set $container "env" (list (include "muster-etcd.namespaceVariable" $root | fromJson)) }}
+{{- $_ := set $container "volumeMounts" $mounts }}
+{{- toJson $container }}
 {{- end }}
 
 {{/*

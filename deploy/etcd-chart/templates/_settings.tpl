@@ -156,13 +156,7 @@ agent moves etcd's files. Release 0.2.0 ignored an ID of 0 there, and root witho
 The init container that gives the volume to etcd's user, as YAML.
 */}}
 {{- define "muster-etcd.volumePermissions" -}}
-{{- $values := .Values.volumePermissions }}
-{{- $security := include "muster-etcd.securityChanges" . | fromJson }}
-{{- $owner := list }}
-{{- range list "runAsUser" "fsGroup" }}
-{{- $id := dig . (get $.Values.podSecurityContext .) $security }}
-{{- $owner = append $owner (include "muster-etcd.text" $id | default "65532") }}
-{{- end -}}
+{{- $values := .Values.volumePermissions -}}
 name: volume-permissions
 image: {{ include "muster-etcd.image" (list . $values.image) | quote }}
 {{- with $values.image.pullPolicy }}
@@ -171,7 +165,7 @@ imagePullPolicy: {{ quote . }}
 {{- with $values.resources }}
 resources: {{ toJson . }}
 {{- end }}
-command: [chown, -R, {{ join ":" $owner | quote }}, /data]
+command: [chown, -R, {{ include "muster-etcd.volumeOwner" . | quote }}, /data]
 securityContext:
   runAsUser: 0
   runAsNonRoot: false
@@ -179,6 +173,19 @@ securityContext:
   capabilities: {drop: [ALL], add: [CHOWN, DAC_OVERRIDE]}
 volumeMounts:
   - {name: data, mountPath: /data}
+{{- end }}
+
+{{/*
+The owner that volumePermissions gives to files, as USER:GROUP.
+*/}}
+{{- define "muster-etcd.volumeOwner" -}}
+{{- $security := include "muster-etcd.securityChanges" . | fromJson }}
+{{- $owner := list }}
+{{- range list "runAsUser" "fsGroup" }}
+{{- $id := dig . (get $.Values.podSecurityContext .) $security }}
+{{- $owner = append $owner (include "muster-etcd.text" $id | default "65532") }}
+{{- end }}
+{{- join ":" $owner }}
 {{- end }}
 
 {{/*
