@@ -32,6 +32,8 @@ upgradeCheck:
   timeoutSeconds: 30
   # Annotations for the pods of the check and of helm test, for example those of a service mesh.
   podAnnotations: {}
+  # PriorityClass of the check's pod, for policies that demand one. It must exist before the upgrade.
+  priorityClassName: ""
 
 # periodic or revision. With neither of these two values, etcd keeps one to two hours of history.
 autoCompactionMode: ""
@@ -115,12 +117,12 @@ persistence:
   annotations: {}
 
 volumePermissions:
-  # Changes the owner of the members' volumes and of the snapshots' PVC in an init container, for storage that ignores fsGroup.
+  # Changes the owner of the members' volumes and of their snapshots' folder in an init container, for storage that ignores fsGroup.
   enabled: false
   # Resources of that container.
   resources: {}
   image:
-    # Registry of an image with sh and chown.
+    # Registry of an image with sh and the usual file utilities.
     registry: docker.io
     # Repository of that image.
     repository: library/busybox
@@ -148,7 +150,7 @@ nodeSelector: {}
 # Tolerations of all pods.
 tolerations: []
 
-# PriorityClass of all pods.
+# PriorityClass of all pods except the check's.
 priorityClassName: ""
 
 # Scheduler of the etcd pods.

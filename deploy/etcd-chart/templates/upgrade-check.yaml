@@ -120,7 +120,11 @@ spec:
   template:
     metadata: {{ toJson $metadata }}
     spec:
-      {{- include "muster-etcd.hookPod" . | nindent 6 }}
+      {{- /* The check runs before the release can create the members' PriorityClass. */}}
+      {{- omit (include "muster-etcd.hookPod" . | fromYaml) "priorityClassName" | toYaml | nindent 6 }}
+      {{- with .Values.upgradeCheck.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
       serviceAccountName: {{ $name }}-check
       volumes: {{ toJson $volumes }}
       containers:

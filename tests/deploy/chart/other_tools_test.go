@@ -32,7 +32,8 @@ func podSpecs(t *testing.T, all objects) map[string]tree {
 }
 
 func TestEveryPodPassesThePoliciesThatTheMembersPass(t *testing.T) {
-	settings := "priorityClassName=high runtimeClassName=sandbox nodeSelector.disk=ssd tolerations[0].key=etcd global.imagePullSecrets={hub} " +
+	settings := "priorityClassName=high upgradeCheck.priorityClassName=high runtimeClassName=sandbox " +
+		"nodeSelector.disk=ssd tolerations[0].key=etcd global.imagePullSecrets={hub} " +
 		"podSecurityContext.runAsUser=1001 commonLabels.team=a"
 	all := etcdObjects(t, append(strings.Fields(settings), everyPod...)...)
 	specs := podSpecs(t, all)
@@ -55,6 +56,12 @@ func TestEveryPodPassesThePoliciesThatTheMembersPass(t *testing.T) {
 		if object["kind"] == "ServiceAccount" {
 			equal(t, name, object["automountServiceAccountToken"], false)
 		}
+	}
+}
+
+func TestOnlyTheCheckLacksTheMembersPriorityClass(t *testing.T) {
+	for name, spec := range podSpecs(t, etcdObjects(t, append(everyPod, "priorityClassName=shipped")...)) {
+		equal(t, name, spec["priorityClassName"] == nil, name == "Job ns/shop-etcd-check")
 	}
 }
 
