@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
 use tokio::process::Command;
 
 use crate::ctx::Ctx;
@@ -81,6 +82,19 @@ impl Helm {
         ensure!(output.status.success(), "helm {verb} {}: {said}", arguments.join(" "));
         Ok(String::from_utf8(output.stdout)?)
     }
+}
+
+/// The values that Helm makes of these `--set` arguments.
+pub(crate) async fn values_of(cx: &Ctx, settings: &[&str]) -> Result<Value> {
+    let chart = cx.scratch("values")?;
+    std::fs::write(
+        chart.join("Chart.yaml"),
+        "{apiVersion: v2, name: values, version: 1.0.0}",
+    )?;
+    std::fs::create_dir(chart.join("templates"))?;
+    std::fs::write(chart.join("templates/values.yaml"), "{{ toYaml .Values }}")?;
+    let helm = Helm::new(cx, "values", &chart.display().to_string()).await?;
+    Ok(serde_saphyr::from_str(&helm.template(settings).await?)?)
 }
 
 /// Extracts the etcd chart of a commit, and returns its path. Beside it, the tests' parent chart has its usual place.

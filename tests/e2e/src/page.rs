@@ -1,4 +1,4 @@
-//! The shell commands of a page of the manual, and the output that the page promises.
+//! The code and the shell commands of a page of the manual, and the output that the page promises.
 
 /// A fenced `sh` block.
 #[derive(Debug, PartialEq, Eq)]
@@ -33,6 +33,20 @@ pub(crate) fn steps(page: &str) -> Vec<Step> {
     steps
 }
 
+/// The first fenced block or inline code that has these words.
+pub(crate) fn code<'a>(page: &'a str, words: &str) -> Option<&'a str> {
+    let mut pieces = Vec::new();
+    // Prose and fenced blocks alternate, and so do plain text and inline code.
+    for (at, part) in page.split("```").enumerate() {
+        if at % 2 == 0 {
+            pieces.extend(part.split('`').skip(1).step_by(2));
+        } else {
+            pieces.extend(part.split_once('\n').map(|(_language, block)| block));
+        }
+    }
+    pieces.into_iter().find(|piece| piece.contains(words))
+}
+
 /// Compares output with the page's, word by word. Words with a digit vary between runs (ages, sizes, revisions, the leader), so any
 /// such word matches any other. A single digit is a count, and must be the same.
 pub(crate) fn output_matches(expected: &str, found: &str) -> bool {
@@ -58,6 +72,14 @@ mod tests {
             output: output.map(str::to_owned),
         };
         assert_eq!(steps(page), [step("a\n", Some("b\n")), step("d\n", None)]);
+    }
+
+    #[test]
+    fn code_is_found_inline_and_in_blocks_but_not_in_prose() {
+        let page = "get it with `get a`, or\n```sh\nget b\n```\n";
+        assert_eq!(code(page, "get"), Some("get a"));
+        assert_eq!(code(page, "get b"), Some("get b\n"));
+        assert_eq!(code(page, "get it"), None);
     }
 
     #[test]

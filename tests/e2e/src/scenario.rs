@@ -60,15 +60,17 @@ pub(crate) enum Variant {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Tool {
     Applications,
+    Argocd,
     Azurite,
     Busybox,
     CertManager,
     ClientLoad,
     Delay,
     FakeGcsServer,
+    /// helm-controller, and the command line.
+    Flux,
     Helm,
     Helm3,
-    HelmController,
     Jetcd,
     KubeRouter,
     Patroni,

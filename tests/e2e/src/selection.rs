@@ -303,7 +303,10 @@ mod tests {
     fn only_the_programs_of_the_selection_are_needed() -> Result<()> {
         let programs = select("backup-clouds helm-volumes")?.programs()?;
         assert_eq!(programs, ["azurite", "fake-gcs-server"]);
-        assert_eq!(select("--suite ci")?.programs()?, ["client-load", "helm", "versitygw"]);
+        assert_eq!(
+            select("--suite ci")?.programs()?,
+            ["argocd", "client-load", "helm", "versitygw"]
+        );
         assert_eq!(select("--etcd pinned create-1")?.programs()?, ["pinned-etcd"]);
         Ok(())
     }

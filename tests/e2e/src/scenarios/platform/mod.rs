@@ -1,5 +1,7 @@
 //! Muster on Kubernetes: installation, validation, RBAC, networking, monitoring, the plugin and the manual.
 
+mod application;
+mod argocd;
 mod assigned_user_ids;
 mod busy_node;
 mod connection_flood;
@@ -23,6 +25,7 @@ mod pod_settings;
 mod pod_start_errors;
 mod rbac;
 mod self_check;
+mod shell;
 mod spec_additions;
 mod value_formats;
 
@@ -34,6 +37,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     http_port::SCENARIOS,
     invalid_input::SCENARIOS,
     gitops::SCENARIOS,
+    argocd::SCENARIOS,
     value_formats::SCENARIOS,
     manual::SCENARIOS,
     spec_additions::SCENARIOS,

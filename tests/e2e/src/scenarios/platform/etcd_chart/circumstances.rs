@@ -1,4 +1,4 @@
-//! What happens around a release: a forced upgrade, `kubectl scale`, a mesh, and a full database.
+//! What happens around a release: a forced upgrade, `kubectl scale`, a mesh, a parent's PriorityClass, and a full database.
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -74,6 +74,32 @@ pub(super) async fn mesh(cx: &Ctx) -> Result<()> {
     release.helm.apply("install", &[ONE, &label]).await?;
     release.helm.send("upgrade", &[ONE, &label, "--timeout=45s"]).await?;
     release.helm.run("test", &["--timeout=45s"]).await
+}
+
+pub(super) async fn shipped_priority_class(cx: &Ctx) -> Result<()> {
+    let mut release = Release::new(cx, &[]).await?;
+    release.install_one().await?;
+    ship_priority_class(release).await
+}
+
+/// The parent creates the members' PriorityClass, which therefore does not exist while the check runs.
+pub(super) async fn ship_priority_class(mut release: Release<'_>) -> Result<()> {
+    let cx = release.cluster.cx;
+    let kubectl = cx.kubectl.clone();
+    let delete = format!("delete priorityclass {} --ignore-not-found", cx.namespace);
+    kubectl.run_line(&delete).await?;
+    cx.at_end(
+        "no PriorityClass",
+        async move { kubectl.run_line(&delete).await.map(drop) },
+    );
+    let values = format!(
+        "shipsPriorityClass=true,etcd.priorityClassName={},etcd.replicaCount=1",
+        cx.namespace
+    );
+    release.upgrade(&values, 1).await?;
+    let pod = cx.kubectl.get("pod/shop-etcd-0").await?.context("no pod")?;
+    ensure!(pod["spec"]["priority"] == 1_000, "{}", pod["spec"]);
+    Ok(())
 }
 
 pub(super) async fn full(cx: &Ctx) -> Result<()> {

@@ -17,7 +17,7 @@ use crate::writer::Writer;
 const TOO_LITTLE: &str = "etcd.resources.requests.memory=8Mi,etcd.resources.limits.memory=8Mi,\
                           etcd.extraEnvVars[0].name=GOGC,etcd.extraEnvVars[0].value=off,\
                           etcd.extraEnvVars[1].name=GOMEMLIMIT,etcd.extraEnvVars[1].value=off";
-const ENOUGH: &str = "etcd.resources.limits.memory=1Gi";
+pub(super) const ENOUGH: &str = "etcd.resources.limits.memory=1Gi";
 
 pub(super) async fn no_room(cx: &Ctx) -> Result<()> {
     let release = Release::new(cx, &["etcd.podAntiAffinityPreset=hard"]).await?;
@@ -69,10 +69,10 @@ pub(super) async fn repair_one(release: &Release<'_>) -> Result<()> {
     release.cluster.converged(2, secs(60)).await.map(drop)
 }
 
-/// Follows the cure under writes, with a first value that is still too small. The other two members serve throughout.
+/// Follows the cure, with a first value that is still too small.
 async fn give_more_memory(release: &Release<'_>, first: &Settled) -> Result<()> {
     let cluster = release.cluster;
-    let (pods, writer) = (cluster.uids().await?, Writer::start(&cluster).await?);
+    let pods = cluster.uids().await?;
     let cure = async {
         let advice = refusal(release, TOO_LITTLE, "failing pods first").await?;
         let crashes_again = until("the new pod to crash", secs(180), async || {
@@ -86,10 +86,24 @@ async fn give_more_memory(release: &Release<'_>, first: &Settled) -> Result<()> 
         }
         release.helm("upgrade", ENOUGH, false).await?;
         let (_, last_step) = advice.rsplit_once("then run").context("no last step")?;
-        follow(release, last_step, "").await?;
+        follow(release, last_step, "").await
+    };
+    replaces_all_pods_safely(release, first, cure).await
+}
+
+/// Runs a cure under writes. It must replace every pod, while two members serve throughout.
+pub(super) async fn replaces_all_pods_safely(
+    release: &Release<'_>,
+    first: &Settled,
+    cure: impl Future<Output = Result<()>>,
+) -> Result<()> {
+    let cluster = release.cluster;
+    let (pods, writer) = (cluster.uids().await?, Writer::start(&cluster).await?);
+    let cure = async {
+        cure.await?;
         release.rolled_out().await
     };
-    let quorum = holds("two members to be in service", secs(600), async || {
+    let quorum = holds("two members to be in service", secs(900), async || {
         let pods = cluster.pods().await?;
         ensure!(
             pods.values().filter(|pod| pod.ready && !pod.terminating).count() >= 2,
@@ -108,7 +122,7 @@ async fn give_more_memory(release: &Release<'_>, first: &Settled) -> Result<()> 
 }
 
 /// Gives only seat 0 too little memory, and labels its pod as up to date.
-async fn starve_seat_0(release: &Release<'_>) -> Result<()> {
+pub(super) async fn starve_seat_0(release: &Release<'_>) -> Result<()> {
     let kubectl = &release.cluster.cx.kubectl;
     let strategy = async |kind: &str, rolling: Value| {
         let patch = json!({ "spec": { "updateStrategy": { "type": kind, "rollingUpdate": rolling } } });
@@ -123,7 +137,7 @@ async fn starve_seat_0(release: &Release<'_>) -> Result<()> {
     let staged = format!("{TOO_LITTLE},etcd.upgradeCheck.override=true");
     release.helm("upgrade", &staged, false).await?;
     // Self-healing is to meet the cure, and not the making of the fault.
-    release.suspend_healing().await;
+    release.suspend_healing().await?;
     strategy("OnDelete", Value::Null).await?;
     kubectl.run_line("delete pod shop-etcd-0").await?;
     until("seat 0 to crash", secs(180), async || {
@@ -239,7 +253,7 @@ pub(super) async fn insist(release: &Release<'_>, values: &str, words: &str) -> 
 }
 
 /// Upgrades, expects a refusal with these words, and returns the rest of it.
-async fn refusal(release: &Release<'_>, values: &str, words: &str) -> Result<String> {
+pub(super) async fn refusal(release: &Release<'_>, values: &str, words: &str) -> Result<String> {
     let upgraded = release.helm("upgrade", values, false).await;
     release.was_refused(upgraded, words).await?;
     let log = release.cluster.cx.kubectl.run_line("logs job/shop-etcd-check").await?;
@@ -247,7 +261,7 @@ async fn refusal(release: &Release<'_>, values: &str, words: &str) -> Result<Str
 }
 
 /// Runs the commands of a message in a shell, and Helm where the message says so.
-async fn follow(release: &Release<'_>, message: &str, values: &str) -> Result<()> {
+pub(super) async fn follow(release: &Release<'_>, message: &str, values: &str) -> Result<()> {
     let plugin = Plugin::new(release.cluster.cx)?;
     for part in message.split('`') {
         if part.starts_with("kubectl ") {

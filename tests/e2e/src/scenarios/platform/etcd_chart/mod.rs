@@ -1,6 +1,7 @@
 //! The etcd chart as a subchart, with Helm itself and a writer.
 
-mod application;
+mod argocd;
+mod chart_source;
 mod circumstances;
 mod corrections;
 mod flux;
@@ -13,6 +14,8 @@ mod repeated_restores;
 mod rollbacks;
 mod self_healing;
 mod snapshots_on_pvc;
+mod under_argocd;
+mod under_flux;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
@@ -75,18 +78,26 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-mesh", "hooks stay out of a mesh that the members have left", circumstances::mesh).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-full", "a full ephemeral database is not defragmented, and an Event has the cure", circumstances::full).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-one-crashes-upgraded", "the repair of a crashing member is the upgrade from chart 0.5.0, with Helm 3", corrections::one_crashes_before_upgrade).needs(&[Tool::Helm, Tool::Helm3]).within(900),
-    scenario!(Hard, "chart-healed-one-crashes", "the cure for a crashing member, under self-healing", self_healing::one_crashes).needs(&[Tool::Helm]).within(900),
-    scenario!(Hard, "chart-healed-never-started", "the cures for a cluster that has never started, under self-healing", self_healing::never_started).needs(&[Tool::Helm]).within(600),
-    scenario!(Hard, "chart-healed-copied", "the cure for copied volumes, under self-healing", self_healing::copied_namespace).needs(&[Tool::Helm]).within(600),
-    scenario!(Hard, "chart-healed-volumes", "the cures for a new size and a new StorageClass, under self-healing", self_healing::other_volumes).needs(&[Tool::Helm]).within(600),
-    scenario!(Hard, "chart-healed-partition", "the cure for a leftover partition, under self-healing", self_healing::leftover_partition).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-healed-one-crashes", "the cure for a crashing member, under self-healing", self_healing::one_crashes).needs(&[Tool::Helm, Tool::Argocd]).within(900),
+    scenario!(Hard, "chart-healed-never-started", "the cures for a cluster that has never started, under self-healing", self_healing::never_started).needs(&[Tool::Helm, Tool::Argocd]).within(600),
+    scenario!(Hard, "chart-healed-copied", "the cure for copied volumes, under self-healing", self_healing::copied_namespace).needs(&[Tool::Helm, Tool::Argocd]).within(600),
+    scenario!(Hard, "chart-healed-volumes", "the cures for a new size and a new StorageClass, under self-healing", self_healing::other_volumes).needs(&[Tool::Helm, Tool::Argocd]).within(600),
+    scenario!(Hard, "chart-healed-partition", "the cure for a leftover partition, under self-healing", self_healing::leftover_partition).needs(&[Tool::Helm, Tool::Argocd]),
     scenario!(Hard, "chart-rollbacks", "Helm 3 and 4 roll back each upgrade between the example values, also to the templates of 0.4.0 and 0.5.0", rollbacks::run).needs(&[Tool::Helm, Tool::Helm3]).within(2_400),
     scenario!(Hard, "chart-password-moved", "Helm 3 rolls back the move to an existing Secret, whose empty password is refused", password_in_force::moved_and_rolled_back).needs(&[Tool::Helm, Tool::Helm3]).within(600),
     scenario!(Main, "chart-kustomized", "snapshots and a restore work in the namespace to which Kustomize moves the chart", other_tools::kustomized).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-late-hook", "a check that kubectl applies with the change deletes nothing", other_tools::late_hook).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-renamed-installer", "a new name of Helm's field manager is no manual edit", other_tools::renamed_installer).needs(&[Tool::Helm, Tool::Helm3]),
-    scenario!(Hard, "chart-snapshots-share", "volumePermissions covers a PVC for snapshots that ignores fsGroup", snapshots_on_pvc::on_a_share).needs(&[Tool::Helm, Tool::Busybox]),
-    scenario!(Hard, "chart-flux", "Flux's helm-controller installs, upgrades, remediates a refused upgrade, and uninstalls", flux::run).needs(&[Tool::HelmController]).within(1_200),
+    scenario!(Hard, "chart-snapshots-share", "volumePermissions gives a shared PVC's snapshots to etcd, and no other program's folder; a file from etcdctl is restored", snapshots_on_pvc::on_a_share).needs(&[Tool::Helm, Tool::Busybox]),
+    scenario!(Hard, "chart-priority-class", "an upgrade in which the parent creates the members' PriorityClass", circumstances::shipped_priority_class).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-argocd-priority-class", "the same in Argo CD's first sync", argocd::shipped_priority_class).needs(&[Tool::Helm, Tool::Argocd]),
+    scenario!(Main, "chart-argocd-handover", "the guide's steps hand the chart's cluster to the operator under Argo CD", argocd::handover).needs(&[Tool::Helm, Tool::Argocd]).within(600),
+    scenario!(Hard, "chart-argocd-reverted", "after the guide's steps, no retry applies a refused etcd 3.7 that was reverted in the Application", argocd::reverted).needs(&[Tool::Helm, Tool::Argocd]),
+    scenario!(Hard, "chart-flux", "Flux installs, upgrades, rolls refused upgrades back, and uninstalls; an Event keeps the reason", flux::remediates).needs(&[Tool::Helm, Tool::Flux]).within(1_200),
+    scenario!(Hard, "chart-flux-one-crashes", "the cure for a crashing member, with the guide's HelmRelease", flux::one_crashes).needs(&[Tool::Helm, Tool::Flux]).within(1_200),
+    scenario!(Hard, "chart-flux-older", "the same without the strategy, as the guide says for an older Flux", flux::one_crashes_without_strategy).needs(&[Tool::Helm, Tool::Flux]).within(1_200),
+    scenario!(Hard, "chart-flux-patched", "a post-renderer's patch is checked together with a changed annotation", flux::post_renderer).needs(&[Tool::Helm, Tool::Flux]),
+    scenario!(Hard, "chart-flux-adopts", "the guide's move from another chart keeps the password and the snapshots' PVC, although Flux uninstalls", flux::adopts).needs(&[Tool::Flux]).within(600),
     scenario!(
         Hard,
         "chart-tls",
@@ -193,12 +204,7 @@ async fn faults(release: &mut Release<'_>) -> Result<()> {
 async fn refusals(release: &Release<'_>) -> Result<()> {
     let (cluster, cx) = (&release.cluster, release.cluster.cx);
     let pods = cluster.uids().await?;
-    let cut = steps::cut_off(cluster, 0).await?;
-    until("seat 0 to be unready", secs(60), async || {
-        ensure!(!cluster.pod(0).await?.ready, "it is ready");
-        Ok(())
-    })
-    .await?;
+    let cut = release.cut_off_seat_0().await?;
     release
         .helm("upgrade", "etcd.service.annotations.team=a", false)
         .await?;
@@ -280,7 +286,8 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
 
 async fn adopts(cx: &Ctx) -> Result<()> {
     let mut release = Release::new(cx, &["etcd.bitnamiLabels=true"]).await?;
-    other_chart(&release.cluster).await?.apply("install", &[]).await?;
+    let other = Helm::new(cx, "shop", &write_other_chart(&release.cluster)?).await?;
+    other.apply("install", &[]).await?;
     release.cluster.converged(3, secs(120)).await?;
     release.cluster.put_data("before").await?;
     for line in ["user add root:first-secret", "auth enable"] {
@@ -334,10 +341,10 @@ async fn new_pvc_template(release: &mut Release<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Writes a chart such as Bitnami's, for the same release.
-async fn other_chart(cluster: &Cluster<'_>) -> Result<Helm> {
+/// Writes a chart such as Bitnami's, for the release `shop`, and returns its path in the work tree.
+fn write_other_chart(cluster: &Cluster<'_>) -> Result<String> {
     let chart = format!("out/e2e/{}-chart", cluster.cx.namespace);
-    let folder = cluster.cx.world.bed.root().join(&chart);
+    let folder = cluster.cx.scratch("chart")?;
     std::fs::create_dir_all(folder.join("templates"))?;
     std::fs::write(
         folder.join("Chart.yaml"),
@@ -357,5 +364,5 @@ async fn other_chart(cluster: &Cluster<'_>) -> Result<Helm> {
             .replace(r#"instance":"shop-etcd""#, r#"instance":"shop""#);
         std::fs::write(folder.join(format!("templates/{at}.yaml")), text)?;
     }
-    Helm::new(cluster.cx, "shop", &chart).await
+    Ok(chart)
 }

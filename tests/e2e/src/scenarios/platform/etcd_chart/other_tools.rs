@@ -2,12 +2,10 @@
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::application::check_passes;
 use super::release::{FLAG, PARENT, Release};
 use crate::ctx::Ctx;
 use crate::helm::Helm;
 use crate::scenarios::shared::backups::{run_schedule, volume};
-use crate::scenarios::shared::steps;
 use crate::wait::{secs, until};
 
 const SNAPSHOTS: &str = "--set=etcd.replicaCount=1,etcd.disasterRecovery.enabled=true,\
@@ -76,6 +74,17 @@ pub(super) async fn late_hook(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
+/// Waits until the check's Job has finished.
+async fn check_passes(cx: &Ctx) -> Result<bool> {
+    until("the check to finish", secs(240), async || {
+        let job = cx.kubectl.get("job/shop-etcd-check").await?.unwrap_or_default();
+        let status = &job["status"];
+        ensure!(status["succeeded"] == 1 || status["failed"] == 1, "{status}");
+        Ok(status["succeeded"] == 1)
+    })
+    .await
+}
+
 /// The field manager of Terraform's Helm provider includes its version. Here the installation's manager is renamed instead.
 pub(super) async fn renamed_installer(cx: &Ctx) -> Result<()> {
     let mut release = Release::new(cx, &[]).await?;
@@ -97,12 +106,7 @@ pub(super) async fn renamed_installer(cx: &Ctx) -> Result<()> {
         managers.contains("v3.0.2") && managers.contains(r#""helm""#),
         "{managers}"
     );
-    steps::cut_off(&release.cluster, 0).await?;
-    until("seat 0 to be unready", secs(60), async || {
-        ensure!(!release.cluster.pod(0).await?.ready, "it is ready");
-        Ok(())
-    })
-    .await?;
+    release.cut_off_seat_0().await?;
     let harmless = release.helm("upgrade", "etcd.service.annotations.team=a", false);
     harmless.await.context("an upgrade that leaves the members alone")
 }

@@ -1,12 +1,13 @@
 //! Drives a release of the parent chart.
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::application::Application;
+use super::under_argocd::ArgoCd;
+use super::under_flux::Flux;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
-use crate::helm::Helm;
+use crate::helm::{Helm, values_of};
 use crate::judge::Settled;
 use crate::scenarios::shared::steps;
 use crate::wait::{secs, until};
@@ -20,8 +21,15 @@ pub(super) struct Release<'a> {
     pub(super) cluster: Cluster<'a>,
     /// The values so far, as arguments of `--set`.
     pub(super) values: Vec<String>,
-    /// What applies the values, unless Helm does.
-    application: Option<Application>,
+    installer: Installer<'a>,
+}
+
+/// What applies the values.
+#[derive(Clone, Copy)]
+enum Installer<'a> {
+    Helm,
+    ArgoCd(&'a ArgoCd<'a>),
+    Flux(&'a Flux<'a>),
 }
 
 impl<'a> Release<'a> {
@@ -30,14 +38,20 @@ impl<'a> Release<'a> {
             helm: Helm::new(cx, "shop", PARENT).await?,
             cluster: cx.cluster("shop-etcd").without_tls(),
             values: values.iter().map(ToString::to_string).collect(),
-            application: None,
+            installer: Installer::Helm,
         })
     }
 
-    /// A release that an [`Application`] installs and upgrades.
-    pub(super) async fn self_healing(cx: &'a Ctx) -> Result<Self> {
+    pub(super) async fn under_argocd(cx: &'a Ctx, argocd: &'a ArgoCd<'a>) -> Result<Self> {
         Ok(Self {
-            application: Some(Application::start(cx)?),
+            installer: Installer::ArgoCd(argocd),
+            ..Self::new(cx, &[]).await?
+        })
+    }
+
+    pub(super) async fn under_flux(cx: &'a Ctx, flux: &'a Flux<'a>) -> Result<Self> {
+        Ok(Self {
+            installer: Installer::Flux(flux),
             ..Self::new(cx, &[]).await?
         })
     }
@@ -62,33 +76,48 @@ impl<'a> Release<'a> {
         Ok(release)
     }
 
-    /// Runs Helm with the values so far and `more`.
-    pub(super) async fn helm(&self, verb: &str, more: &str, waits: bool) -> Result<()> {
-        self.cluster.cx.step(format!("helm {verb} {more}"));
+    /// The values so far and `more`, as Helm's arguments.
+    fn settings<'s>(&'s self, more: &'s str) -> Vec<&'s str> {
         let values = self.values.iter().map(String::as_str);
         let values = ["etcd.upgradeCheck.timeoutSeconds=10"]
             .into_iter()
             .chain(values)
             .chain([more]);
-        let values: Vec<_> = values
-            .filter(|it| !it.is_empty())
-            .flat_map(|it| ["--set", it])
-            .collect();
-        if let Some(application) = &self.application {
-            application.sync(self.cluster.cx, &self.helm, &values).await?;
-            if waits { self.rolled_out().await } else { Ok(()) }
-        } else if waits {
-            self.helm.apply(verb, &values).await
-        } else {
-            self.helm.send(verb, &values).await
+        let values = values.filter(|value| !value.is_empty());
+        values.flat_map(|value| ["--set", value]).collect()
+    }
+
+    /// The same as the content of a values file.
+    pub(super) async fn values_with(&self, more: &str) -> Result<Value> {
+        values_of(self.cluster.cx, &self.settings(more)).await
+    }
+
+    /// Runs Helm, or the tool in its place, with the values so far and `more`.
+    pub(super) async fn helm(&self, verb: &str, more: &str, waits: bool) -> Result<()> {
+        self.cluster.cx.step(format!("helm {verb} {more}"));
+        match self.installer {
+            Installer::Helm if waits => return self.helm.apply(verb, &self.settings(more)).await,
+            Installer::Helm => self.helm.send(verb, &self.settings(more)).await?,
+            Installer::ArgoCd(argocd) => argocd.sync(&self.values_with(more).await?).await?,
+            Installer::Flux(flux) => flux.upgrade(&self.values_with(more).await?).await?,
         }
+        if waits { self.rolled_out().await } else { Ok(()) }
     }
 
     /// Turns self-healing off until the next upgrade.
-    pub(super) async fn suspend_healing(&self) {
-        if let Some(application) = &self.application {
-            application.suspend().await;
+    pub(super) async fn suspend_healing(&self) -> Result<()> {
+        match self.installer {
+            Installer::ArgoCd(argocd) => argocd.suspend().await,
+            Installer::Helm | Installer::Flux(_) => Ok(()),
         }
+    }
+
+    /// Cuts seat 0 off, and waits until it is unready. Returns the cut for `fault heal`.
+    pub(super) async fn cut_off_seat_0(&self) -> Result<String> {
+        let cut = steps::cut_off(&self.cluster, 0).await?;
+        let wait = "wait pod/shop-etcd-0 --for=condition=Ready=false --timeout=60s";
+        self.cluster.cx.kubectl.run_line(wait).await?;
+        Ok(cut)
     }
 
     pub(super) async fn rolled_out(&self) -> Result<()> {
@@ -110,8 +139,8 @@ impl<'a> Release<'a> {
     /// Uninstalls as the guide says. The `--wait` of Helm 4.2 sometimes fails at once, while the StatefulSet is still terminating.
     pub(super) async fn uninstall(&self) -> Result<()> {
         self.cluster.cx.step("helm uninstall");
-        if let Some(application) = &self.application {
-            application.suspend().await;
+        if let Installer::ArgoCd(argocd) = self.installer {
+            argocd.suspend().await?;
             self.cluster.cx.kubectl.run_line("delete statefulset shop-etcd").await?;
         } else {
             self.helm.run("uninstall", &[]).await?;
