@@ -255,8 +255,7 @@ pub(super) async fn insist(release: &Release<'_>, values: &str, words: &str) -> 
 /// Upgrades, expects a refusal with these words, and returns the rest of it.
 pub(super) async fn refusal(release: &Release<'_>, values: &str, words: &str) -> Result<String> {
     let upgraded = release.helm("upgrade", values, false).await;
-    release.was_refused(upgraded, words).await?;
-    let log = release.cluster.cx.kubectl.run_line("logs job/shop-etcd-check").await?;
+    let log = release.refusal(upgraded, words).await?;
     Ok(log.split_once(words).context("no cure")?.1.to_owned())
 }
 

@@ -158,6 +158,8 @@ pub(super) async fn adopts(cx: &Ctx) -> Result<()> {
     flux.commit().await?;
     follow("flux resume helmrelease").await?;
 
+    let secret = cx.kubectl.get("secret/shop-etcd").await?;
+    ensure!(secret.is_none(), "Flux has not uninstalled, so this tests nothing");
     let adopted = cluster.converged(3, secs(60)).await?;
     cluster.check_data("before").await?;
     values["adoptVolumes"] = json!(false);

@@ -164,11 +164,24 @@ impl<'a> Release<'a> {
 
     /// Checks that the hook has refused what ended with `result`.
     pub(super) async fn was_refused(&self, result: Result<()>, words: &str) -> Result<()> {
+        self.refusal(result, words).await.map(drop)
+    }
+
+    /// The same, and returns the hook's log.
+    pub(super) async fn refusal(&self, result: Result<()>, words: &str) -> Result<String> {
         let error = result.err().context("Helm went ahead")?;
-        let log = self.cluster.cx.kubectl.run_line("logs job/shop-etcd-check").await?;
-        ensure!(log.contains(words), "{log}; {error:#}");
-        self.cluster.cx.note(log);
-        Ok(())
+        let read = async || {
+            let log = self.cluster.cx.kubectl.run_line("logs job/shop-etcd-check").await?;
+            ensure!(log.contains(words), "{log}; {error:#}");
+            Ok(log)
+        };
+        let log = match self.installer {
+            // Its first retry comes at once, and replaces the Job.
+            Installer::Flux(_) => until("the log of the retry", secs(60), read).await?,
+            Installer::Helm | Installer::ArgoCd(_) => read().await?,
+        };
+        self.cluster.cx.note(&log);
+        Ok(log)
     }
 
     /// Changes a flag, which replaces every pod and keeps every member.

@@ -73,17 +73,19 @@ impl<'a> Flux<'a> {
         }
     }
 
-    /// Runs the guide's command, which fails while a member is down. Flux has also finished with the attempt when this returns.
+    /// Runs the guide's command, which fails while a member is down.
     async fn force(&self) -> Result<()> {
         let command = shell::code(self.cx, GITOPS, "flux reconcile helmrelease")?;
         if let Err(error) = self.shell.run(&command.replace("NAME", "shop")).await {
             self.cx.step(format!("{error:#}"));
+            // The controller gives up a little later than the command. A rollback would come before a reader's next step.
+            tokio::time::sleep(secs(30)).await;
         }
-        self.result().await.map(drop)
+        Ok(())
     }
 
     /// Waits until Flux has acted on the present spec. Returns its message if that has failed.
-    pub(super) async fn result(&self) -> Result<Option<String>> {
+    async fn result(&self) -> Result<Option<String>> {
         until("Flux to reconcile the HelmRelease", secs(360), async || {
             let found = self.object().await?;
             let ready = steps::condition(&found["status"], "Ready");
