@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs this work tree against earlier releases on the test cluster.
 #
-#   hack/skew.sh [--plain] [COMMIT...]     default: each released commit, which are the folders of tests/compatibility/releases
+#   hack/skew.sh [--plain] [COMMIT...]     default: each commit in tests/compatibility/releases that has an earlier version
 #
 # Each is upgraded from, with clusters that it made. Operator and agents are also mixed, and the operator is rolled back, with
 # each commit that has the present StatefulSet selector. With --plain the clusters of that part have no TLS. A commit with
@@ -17,7 +17,7 @@ if [[ ${1:-} == --plain ]]; then
 	shift
 fi
 commits=("$@")
-((${#commits[@]})) || mapfile -t commits < <(basename --multiple tests/compatibility/releases/*)
+((${#commits[@]})) || mapfile -t commits < <(dirname tests/compatibility/releases/*/version.txt | xargs basename --multiple)
 
 cargo build --locked -q --workspace --bin kubectl-muster
 for commit in "${commits[@]}"; do
