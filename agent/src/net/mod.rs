@@ -3,6 +3,7 @@
 pub(crate) mod address;
 pub(crate) mod backoff;
 pub(crate) mod http_get;
+pub(crate) mod linearizable_read;
 pub(crate) mod peer_links;
 pub(crate) mod pod_metrics;
 pub(crate) mod request_counts;

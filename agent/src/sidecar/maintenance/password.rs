@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::Launcher;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -15,6 +16,8 @@ use super::next_password::NextPassword;
 use super::task::Task;
 use crate::etcd::authentication::{Login, create_agent_user, set_root_password};
 use crate::etcd::{Failure, Session};
+use crate::net::linearizable_read::serves;
+use crate::net::secure_get::ConnectionPool;
 use crate::pod::root_password::{LENGTHS, REJECTED};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
@@ -26,6 +29,8 @@ const RETRY: Duration = Duration::from_secs(10);
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a change of the password may delay the preStop hook.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(8);
+/// A member that completes a read within this time has no backlog that could make a login time out.
+const PROMPT_READ: Duration = Duration::from_secs(3);
 
 /// The number of consecutive failures that are retried at once, and not reported.
 const FAILURE_THRESHOLD: u32 = 3;
@@ -57,6 +62,56 @@ pub(crate) enum Problem {
 struct Local {
     leads: bool,
     responds: bool,
+}
+
+/// What the member was doing when a check failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Circumstance {
+    /// It does not lead, or does not respond. A learner refuses logins, and so does a member without a quorum.
+    NotInCharge,
+    /// It leads, but is behind. That has a reason of its own.
+    Busy,
+    /// It leads and serves, so nothing else explains the failure.
+    Serving,
+}
+
+/// The results of the checks so far.
+#[derive(Debug, Default)]
+struct Checks {
+    /// The number of consecutive failures, and how many of the last ones happened while the member served.
+    failures: u32,
+    unexplained: u32,
+    problem: Option<Problem>,
+}
+
+impl Checks {
+    fn note_success(&mut self, problem: Option<Problem>) {
+        *self = Self {
+            problem,
+            ..Self::default()
+        };
+    }
+
+    fn note_failure(&mut self, failure: Failure, circumstance: Circumstance) {
+        self.failures += 1;
+        self.unexplained = if circumstance == Circumstance::Serving {
+            self.unexplained + 1
+        } else {
+            0
+        };
+        // A backlog does not change what etcd has said about the password.
+        let stays_known =
+            circumstance != Circumstance::NotInCharge && !matches!(self.problem, Some(Problem::Failed(_)));
+        if self.unexplained > FAILURE_THRESHOLD {
+            self.problem = Some(Problem::Failed(failure));
+        } else if self.failures > FAILURE_THRESHOLD && !stays_known {
+            self.problem = None;
+        }
+    }
+
+    fn retries_at_once(&self) -> bool {
+        (1..=FAILURE_THRESHOLD).contains(&self.failures)
+    }
 }
 
 /// The loop's handle on the task.
@@ -115,10 +170,13 @@ async fn run(
     mut input: watch::Receiver<Option<Local>>,
     problem: watch::Sender<Option<Problem>>,
 ) {
-    let (mut checked, mut checked_at, mut failures) = (None, Instant::now(), 0);
+    let mut checked = None;
+    let mut checked_at = Instant::now();
+    let mut checks = Checks::default();
     loop {
         let Some(local) = *input.borrow_and_update() else {
             checked = None;
+            checks = Checks::default();
             problem.send_replace(None);
             match input.changed().await {
                 Ok(()) => continue,
@@ -126,21 +184,31 @@ async fn run(
             }
         };
         let state = Some((local.leads, ctx.etcd.session().map(Session::wanted)));
-        let is_well = failures == 0 && local.responds && problem.borrow().is_none();
+        let is_well = checks.failures == 0 && local.responds && checks.problem.is_none();
         if state != checked || checked_at.elapsed() >= if is_well { CHECK_INTERVAL } else { RETRY } {
-            let result = settle(&ctx, &next, local.leads, state != checked || !is_well).await;
-            failures = if result.is_ok() { 0 } else { failures + 1 };
-            if result.is_ok() || failures > FAILURE_THRESHOLD {
-                (checked, checked_at) = (state, Instant::now());
-                // A learner refuses logins, and so does a member without a quorum. A slow etcd has a reason of its own.
-                let is_about_password = ctx.etcd.session().is_some() && local.leads && local.responds;
-                problem
-                    .send_replace(result.unwrap_or_else(|error| is_about_password.then_some(Problem::Failed(error))));
+            match settle(&ctx, &next, local.leads, state != checked || !is_well).await {
+                Ok(found) => checks.note_success(found),
+                Err(failure) => checks.note_failure(failure, circumstance(&ctx, local).await),
+            }
+            problem.send_replace(checks.problem.clone());
+            if !checks.retries_at_once() {
+                checked = state;
+                checked_at = Instant::now();
             }
         }
         if let Ok(Err(_)) = timeout(POLL, input.changed()).await {
             return;
         }
+    }
+}
+
+async fn circumstance(ctx: &Context, local: Local) -> Circumstance {
+    if ctx.etcd.session().is_none() || !local.leads || !local.responds {
+        Circumstance::NotInCharge
+    } else if serves(&ConnectionPool::default(), &ctx.local_host(METRICS_PORT), PROMPT_READ).await {
+        Circumstance::Serving
+    } else {
+        Circumstance::Busy
     }
 }
 
@@ -195,4 +263,43 @@ async fn change_to(ctx: &Context, session: &Session, wanted: &str) -> Result<Log
         session.accept(wanted);
     }
     Ok(login)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Circumstance::{Busy, NotInCharge, Serving};
+    use super::*;
+
+    fn timed_out() -> Failure {
+        Failure::Unknown("no response".into())
+    }
+
+    /// The problem after a check with this result, and failures in these circumstances.
+    fn after(known: Option<Problem>, failures: &[Circumstance]) -> Option<Problem> {
+        let mut checks = Checks::default();
+        checks.note_success(known);
+        for circumstance in failures {
+            checks.note_failure(timed_out(), *circumstance);
+        }
+        checks.problem
+    }
+
+    #[test]
+    fn only_failures_of_a_leader_that_serves_are_blamed_on_authentication() {
+        assert_eq!(after(None, &[Serving; 4]), Some(Problem::Failed(timed_out())));
+        assert_eq!(after(None, &[Serving; 3]), None);
+        assert_eq!(after(None, &[Busy; 9]), None);
+        assert_eq!(
+            after(None, &[Busy, Busy, Busy, Busy, Serving]),
+            None,
+            "its backlog has just ended"
+        );
+        assert_eq!(after(None, &[Serving, Serving, Serving, Serving, Busy]), None);
+    }
+
+    #[test]
+    fn a_busy_leader_still_reports_a_wrong_password() {
+        assert_eq!(after(Some(Problem::Rejected), &[Busy; 9]), Some(Problem::Rejected));
+        assert_eq!(after(Some(Problem::Rejected), &[NotInCharge; 4]), None);
+    }
 }

@@ -13,8 +13,8 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::checks::Checks;
-use super::probes::serves;
 use super::{Role, backoff, witnesses};
+use crate::net::linearizable_read::serves;
 use crate::net::secure_get::ConnectionPool;
 use crate::process::runtime::send_change;
 use crate::sidecar::context::Context;

@@ -10,9 +10,9 @@ use tokio::time::{sleep, timeout};
 
 use super::{Sickness, backoff};
 use crate::net::http_get::http_get;
+use crate::net::linearizable_read::serves;
 use crate::net::pod_metrics::MetricsPage;
 use crate::net::secure_get::ConnectionPool;
-use crate::pod::certificates::Certificates;
 use crate::socket::protocol::PROCESS_PATH;
 use crate::volume::copies::copy_bytes;
 use crate::volume::{VolumeError, probe};
@@ -26,16 +26,6 @@ const PATIENCE: Duration = Duration::from_millis(750);
 const STARTING_INTERVAL: Duration = Duration::from_secs(5);
 /// The timeout for each part of that examination.
 const VITALS_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// Whether the etcd with this metrics address completes a linearizable read. The check needs no login, and ignores alarms.
-pub(super) async fn serves(connections: &ConnectionPool, address: &str, within: Duration) -> bool {
-    let plain = Certificates::default();
-    let response = connections
-        .get(&plain, address, "/readyz/linearizable_read", within)
-        .await;
-    // Every supported release has this check. The 404 of another one is no sign of a fault.
-    response.is_ok_and(|response| !response.status().is_server_error())
-}
 
 /// Keeps reading from etcd.
 pub(super) async fn read(shared: Arc<Sickness>) {

@@ -1,6 +1,7 @@
 //! The etcd chart as a subchart, with Helm itself and a writer.
 
 mod argocd;
+mod busy_leader;
 mod chart_source;
 mod circumstances;
 mod corrections;
@@ -55,6 +56,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-outages", "the plugin on the chart's cluster, a lost quorum, a deleted namespace, and a crash loop", outages::plain).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Hard, "chart-outages-password", "the same with a root password and without TLS", outages::with_password).needs(&[Tool::Helm, Tool::Versitygw]).within(1_200),
     scenario!(Main, "chart-sick-member", "without the operator, a member that is cut off is restarted once, unless sickMemberPolicy is Report", outages::sick_member).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-busy-leader", "a busy leader with a password names its work, and does not blame the password", busy_leader::run).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-no-room", "a scale-up that finds no nodes is taken back, by an upgrade and by a rollback", corrections::no_room).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-one-crashes", "the check's commands give a crashing member more memory while the others serve", corrections::one_crashes).needs(&[Tool::Helm]).within(900),
     scenario!(Hard, "chart-never-started", "the check's commands correct a missing StorageClass, and then ephemeral pods that find no node", corrections::never_started).needs(&[Tool::Helm]).within(600),
