@@ -125,6 +125,8 @@ pub(crate) const TIME_TO_CONFIRM_SICKNESS: Duration = Duration::from_secs(2);
 pub(crate) const LONGEST_CONFIRMATION: Duration = Duration::from_secs(30);
 /// How long a busy member's clients may get no response, apart from the time of work that a restart would throw away.
 pub(crate) const LONGEST_BUSY_TIME: Duration = Duration::from_secs(60);
+/// The time from one attempt to take leadership from a sick member to the next. etcd drops proposals for an election timeout in each.
+pub(crate) const TRANSFER_INTERVAL: Duration = Duration::from_secs(10);
 /// How long after one member's restart its clients are taken for the cause of another member's trouble.
 pub(crate) const TIME_TO_PASS_LOAD: Duration = Duration::from_secs(15);
 /// The backoff after the restart of a sick member. It doubles with each further restart.

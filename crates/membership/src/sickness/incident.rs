@@ -6,7 +6,7 @@ use super::{Others, Proof, Signs, Step};
 use crate::busy::{Meter, Vitals, Work};
 use crate::timing::{
     ELECTION_TIME, FRESHNESS, LONGEST_BUSY_TIME, LONGEST_CONFIRMATION, TIME_TO_CONFIRM_SICKNESS, TIME_TO_PASS_LOAD,
-    TIME_TO_STALL, TIME_TO_WITHDRAW,
+    TIME_TO_STALL, TIME_TO_WITHDRAW, TRANSFER_INTERVAL,
 };
 use crate::types::Time;
 
@@ -34,7 +34,8 @@ pub(super) struct Incident {
     withdrawn_at: Option<Time>,
     /// Whether it began just after another member released its clients, which may then be the cause.
     is_inherited: bool,
-    has_moved_leader: bool,
+    /// The time before which leadership is not transferred again.
+    next_transfer_at: Time,
     has_restarted: bool,
 }
 
@@ -166,9 +167,9 @@ impl Incident {
                 self.has_restarted = true;
                 Some(Step::Restart { disk_hangs })
             }
-            Others::Follow { .. } if self.has_moved_leader => None,
+            Others::Follow { .. } if now < self.next_transfer_at => None,
             Others::Follow { successor } => {
-                self.has_moved_leader = true;
+                self.next_transfer_at = now.after(TRANSFER_INTERVAL + signs.election_slack);
                 Some(Step::MoveLeader(successor))
             }
         }

@@ -365,6 +365,26 @@ fn a_stuck_member_that_still_leads_hands_over_before_it_is_restarted() {
 }
 
 #[test]
+fn a_transfer_that_failed_is_tried_again() {
+    let successor = MemberId(2);
+    let taken = steps(|signs, millis| {
+        if millis < 30_000 {
+            signs.proof.as_mut().unwrap().others = Others::Follow { successor };
+        }
+    });
+    let transfer = Step::MoveLeader(successor);
+    assert_eq!(
+        taken[1..],
+        [
+            (5_000, transfer),
+            (15_000, transfer),
+            (25_000, transfer),
+            (30_000, KILL)
+        ]
+    );
+}
+
+#[test]
 fn a_member_that_serves_asks_and_reports_nothing() {
     let verdicts = play(|signs, millis| signs.unserved_since = Some(at(millis - millis % 1_250)));
     assert!(verdicts.iter().all(|(_, verdict)| *verdict == Verdict::default()));
