@@ -88,11 +88,14 @@ impl Sickness {
     pub(crate) fn update(&self, view: &MemberView<'_>) {
         let is_enabled = self.ctx.workload.settings().sick_member_policy == SickMemberPolicy::Restart;
         let was_starting = !self.signs.borrow().has_started;
-        self.signs
-            .send_modify(|signs| signs.note(view.observed, is_enabled, view.now));
+        self.signs.send_modify(|signs| {
+            signs.note(view.observed, is_enabled, view.now);
+            signs.has_voted = view.volume.is_some_and(|volume| !volume.identity().learner);
+        });
         if was_starting && self.signs.borrow().has_started {
             // The loop publishes the member's return before the next verdict.
-            let is_over = |it: &mut Finding| matches!(it, Finding::Alone { .. } | Finding::Busy(_));
+            let is_over =
+                |it: &mut Finding| matches!(it, Finding::Alone { .. } | Finding::Busy(_) | Finding::StartStalled);
             self.outcome
                 .send_if_modified(|it| it.finding.take_if(is_over).is_some());
         }

@@ -25,6 +25,8 @@ pub enum Finding {
         /// Whether etcd knows a leader.
         has_leader: bool,
     },
+    /// It keeps starting without progress under a leader, and a quorum of the others serves.
+    StartStalled,
 }
 
 impl Finding {
@@ -63,6 +65,15 @@ impl Finding {
                 let why = format!("this member cannot serve, but a quorum of the other voters does: {cause}");
                 (Reason::CannotServe, why)
             }
+            (Self::StartStalled, Some(Reason::EtcdStarting)) => (
+                Reason::CannotServe,
+                format!(
+                    "etcd hears the leader but has applied nothing for minutes, while a quorum of the other voters serves: its log \
+                     probably conflicts with theirs, as after a restore of volumes that were copied at different times; a restart \
+                     does not help; to discard the writes that only it has, {}",
+                    advice::replace(me)
+                ),
+            ),
             _ => return None,
         })
     }
@@ -107,7 +118,7 @@ pub(super) fn of_disk(signs: &Signs, now: Time) -> Option<Finding> {
     stalled.or_else(|| signs.disk.failure.clone().map(Finding::DiskFails))
 }
 
-pub(super) fn of_member(incident: &Incident, signs: &Signs, now: Time) -> Option<Finding> {
+pub(super) fn of_member(incident: &Incident, signs: &Signs, start_stalls: bool, now: Time) -> Option<Finding> {
     if signs.is_being_replaced {
         return None;
     }
@@ -127,6 +138,9 @@ pub(super) fn of_member(incident: &Incident, signs: &Signs, now: Time) -> Option
     // No client waits for such a member, and its start takes time.
     if signs.is_defragmenting && !is_cut_off {
         return incident.stands_still(now).then_some(Finding::Stuck);
+    }
+    if proof.is_some() && start_stalls {
+        return Some(Finding::StartStalled);
     }
     if proof.is_some() {
         return (stuck_for >= TIME_TO_WITHDRAW).then_some(Finding::Alone { has_leader });

@@ -18,6 +18,7 @@
 mod finding;
 mod incident;
 mod signs;
+mod stalled_start;
 #[cfg(test)]
 mod tests;
 mod witnesses;
@@ -29,6 +30,7 @@ pub use signs::{DiskProbe, Proof, Signs};
 pub use witnesses::{Others, Witness, others};
 
 use self::incident::Incident;
+use self::stalled_start::StalledStart;
 use crate::timing::{FIRST_RESTART_PAUSE, LONGEST_RESTART_PAUSE, TIME_TO_SUSPECT};
 use crate::types::{MemberId, Time};
 
@@ -75,6 +77,7 @@ pub enum Step {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct History {
     incident: Option<Incident>,
+    start: StalledStart,
     /// The time of the last restart, and the backoff that follows it.
     restarted: Option<(Time, Duration)>,
     /// Whether the disk has hung since that restart.
@@ -98,6 +101,7 @@ impl History {
             self.awaits_disk = false;
             verdict.step = Some(Step::FinishRestart);
         }
+        let start_stalls = self.start.note(signs, now);
         let known = self.incident.take();
         let Some(since) = signs.unserved_since else {
             return verdict;
@@ -106,7 +110,7 @@ impl History {
         let mut incident = known.unwrap_or_else(|| Incident::new(since));
         incident.note(signs, now);
         let is_suspect = now.since(incident.stuck_since) >= TIME_TO_SUSPECT;
-        if is_suspect && signs.can_be_outvoted(now) {
+        if is_suspect && signs.can_be_outvoted(start_stalls, now) {
             let backs_off = self.restarted.is_some_and(|(at, pause)| now.since(at) < pause);
             verdict.inquiry = Inquiry::Occasional;
             let restart_may_help = signs.has_started && incident.is_curable();
@@ -122,7 +126,9 @@ impl History {
             self.awaits_disk = disk_hangs;
             self.restarted = Some((now, self.next_pause(now)));
         }
-        verdict.finding = verdict.finding.or_else(|| finding::of_member(&incident, signs, now));
+        verdict.finding = verdict
+            .finding
+            .or_else(|| finding::of_member(&incident, signs, start_stalls, now));
         self.incident = Some(incident);
         verdict
     }

@@ -23,7 +23,9 @@ pub struct Signs {
     pub has_started: bool,
     /// Whether a rollback or a recovery is under way.
     pub is_being_replaced: bool,
-    /// The number of voters, or 0 unless this member is one of them.
+    /// Whether the volume records that its member has been promoted.
+    pub has_voted: bool,
+    /// The number of voters, or 0 unless this member is one of them. It is also 0 while etcd starts under a leader.
     pub voters: usize,
     /// See [`election_slack`](crate::timing::election_slack).
     pub election_slack: Duration,
@@ -117,10 +119,11 @@ impl Signs {
     }
 
     /// Whether it is worth asking if the others serve without this member.
-    pub(super) fn can_be_outvoted(&self, now: Time) -> bool {
+    pub(super) fn can_be_outvoted(&self, start_stalls: bool, now: Time) -> bool {
         let is_cut_off = self
             .leaderless_since
             .is_some_and(|since| now.since(since) >= TIME_TO_WITHDRAW);
-        self.voters > quorum(self.voters) && !self.is_being_replaced && (self.has_started || is_cut_off)
+        let is_outvoted = self.voters > quorum(self.voters) && (self.has_started || is_cut_off);
+        (is_outvoted || start_stalls) && !self.is_being_replaced
     }
 }

@@ -94,3 +94,73 @@ fn a_failing_disk_is_reported_unless_the_launcher_has_named_the_cause() {
     assert_eq!(reports(Reason::Serving, fails), [(1_000, Reason::VolumeUnreadable)]);
     assert_eq!(reports(Reason::VolumeLockFailed, fails), []);
 }
+
+/// When a starting member's message first advises its replacement. Without the `change`, it hears a leader and applies nothing.
+fn advises_replacement_at(change: Change) -> Option<u64> {
+    let verdicts = play(|signs, millis| {
+        signs.has_started = false;
+        signs.has_voted = true;
+        signs.voters = 0;
+        // It keeps rejecting the leader's entries.
+        process(signs).is_active = true;
+        change(signs, millis);
+    });
+    assert!(verdicts.iter().all(|(_, verdict)| verdict.step.is_none()));
+    verdicts.into_iter().find_map(|(millis, verdict)| {
+        let (_, why) = verdict.finding?.replacing(Some(Reason::EtcdStarting), &me())?;
+        assert_eq!(verdict.inquiry, Inquiry::Occasional);
+        why.ends_with("kubectl muster replace c 1 --namespace shop")
+            .then_some(millis)
+    })
+}
+
+#[test]
+fn a_start_that_stalls_beside_a_quorum_names_the_replacement_after_three_minutes() {
+    assert_eq!(advises_replacement_at(|_, _| {}), Some(180_000));
+    let with_missed_readings = advises_replacement_at(|signs, millis| {
+        if millis % 20_000 >= 10_000 {
+            vitals(signs).counters = None;
+        }
+    });
+    assert_eq!(with_missed_readings, Some(180_000));
+    let after_a_long_load = advises_replacement_at(|signs, millis| {
+        if millis < 600_000 {
+            vitals(signs).counters = None;
+        }
+    });
+    assert_eq!(after_a_long_load, Some(780_000));
+}
+
+#[test]
+fn a_start_that_has_another_cause_gets_no_such_advice() {
+    let cases: [(&str, Change); 11] = [
+        ("loading its database", |signs, _| vitals(signs).counters = None),
+        ("loading it again after a crash", |signs, millis| {
+            if millis >= 170_000 {
+                vitals(signs).counters = None;
+            }
+        }),
+        ("replaying its log", |signs, millis| {
+            counters(signs).applied = millis / 100_000
+        }),
+        ("one long batch", |signs, millis| {
+            counters(signs).commits = millis / 100_000
+        }),
+        ("a cold cache", |signs, millis| {
+            process(signs).page_reads = millis / 100_000
+        }),
+        ("receiving a snapshot", |signs, _| {
+            counters(signs).long_work = Some(Work::ReceivingSnapshot)
+        }),
+        ("loading it", |signs, _| {
+            counters(signs).long_work = Some(Work::LoadingSnapshot)
+        }),
+        ("cut off", |signs, _| counters(signs).has_leader = false),
+        ("no quorum without it", |signs, _| signs.proof = None),
+        ("a learner", |signs, _| signs.has_voted = false),
+        ("a rollback", |signs, _| signs.is_being_replaced = true),
+    ];
+    for (name, change) in cases {
+        assert_eq!(advises_replacement_at(change), None, "{name}");
+    }
+}

@@ -12,6 +12,7 @@ mod long_defragmentation;
 mod lost_volumes;
 mod pvc_retention;
 mod quota_and_defragmentation;
+mod uneven_copies;
 mod uneven_values;
 mod volume_resize;
 
@@ -22,6 +23,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     volume_resize::SCENARIOS,
     pvc_retention::SCENARIOS,
     copied_volumes::SCENARIOS,
+    uneven_copies::SCENARIOS,
     quota_and_defragmentation::SCENARIOS,
     early_compaction::SCENARIOS,
     full_database::SCENARIOS,
