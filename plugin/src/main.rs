@@ -26,6 +26,7 @@ mod new_file;
 mod objects;
 mod output;
 mod pod;
+mod postponed_compaction;
 mod release;
 mod text;
 mod view;

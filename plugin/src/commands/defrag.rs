@@ -8,7 +8,6 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use muster_api::Reason;
-use muster_api::crd::compaction::{compacts_only_periodically, outgrows_quota_after_restart};
 use muster_api::crd::defragmentation::moves_clients_first;
 use muster_api::crd::status::Role;
 use muster_api::values::version::defragmentation_defect;
@@ -22,6 +21,7 @@ use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look, look_until};
 use crate::output::tell;
 use crate::pod::{defragment_without_clients, etcdctl};
+use crate::postponed_compaction;
 use crate::text::{UNKNOWN, bytes};
 use crate::view::detail::ClusterDetail;
 use crate::view::seat::SeatLine;
@@ -105,18 +105,11 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
 
 /// Warns if the restarts can fill the database. The automatic defragmentation would wait instead.
 fn warn_of_history(look: &ClusterLook) {
-    let spec = &look.cluster.spec;
     let members = look.detail.seats.iter().filter_map(|seat| seat.etcd.as_ref());
     let used = members.map(|member| member.database_bytes_in_use).max().unwrap_or(0);
     let restarts = moves_clients_first(look.detail.seats.len(), used, false);
-    let is_postponed = compacts_only_periodically(&spec.etcd_options, spec.early_compaction.unwrap_or_default());
-    if restarts && is_postponed && outgrows_quota_after_restart(used, spec.quota()) {
-        tell(&format!(
-            "Warning: restarts postpone etcd's next compaction by up to a whole retention. The {} in use can double meanwhile, \
-             which leaves little or none of the quota of {}. Raise the quota, or turn earlyCompaction on.",
-            bytes(used),
-            bytes(spec.quota())
-        ));
+    if restarts && let Some(risk) = postponed_compaction::risk(&look.cluster, used) {
+        tell(&format!("Warning: {risk} {}", postponed_compaction::ADVICE));
     }
 }
 

@@ -20,8 +20,8 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const LONGEST_PAGE: usize = 4 << 20;
 /// A pod that became ready later than this after its creation has been unready in between.
 const LONGEST_START_SECONDS: u64 = 600;
-/// The least time that etcd needs to load a GB, in case the pods started with less data.
-const SECONDS_PER_GB: u64 = 20;
+/// The assumed time of a restart for each GB, in case the pods started with less data.
+pub(super) const SECONDS_PER_GB: u64 = 20;
 /// The memory that the log may take if etcd has no limit.
 const MEMORY_WITHOUT_LIMIT: u64 = 512 << 20;
 
@@ -31,6 +31,8 @@ pub(super) struct Readings {
     pub(super) writes_per_second: u64,
     pub(super) bytes_per_write: u64,
     pub(super) restart_seconds: u64,
+    /// Whether those seconds follow from [`SECONDS_PER_GB`], and not from the start of a pod.
+    pub(super) is_restart_assumed: bool,
     /// etcd's memory limit, in bytes.
     pub(super) memory: Option<u64>,
 }
@@ -81,11 +83,13 @@ pub(super) async fn read(kubernetes: &ApiAccess, look: &ClusterLook) -> Option<R
     let entries = last.entries.checked_sub(first.entries)?;
     let recent_size = last.wal_bytes.checked_sub(first.wal_bytes)?.checked_div(entries)?;
     let started_in = look.pods.values().filter_map(start_seconds).min().unwrap_or(0);
+    let assumed = status.database_bytes * SECONDS_PER_GB / 1_000_000_000;
     Some(Readings {
         writes_per_second: (entries as f64 / (last.at - first.at).as_secs_f64()) as u64,
         // Large values may be too rare for the sample.
         bytes_per_write: recent_size.max(last.wal_bytes.checked_div(last.puts).unwrap_or(0)),
-        restart_seconds: started_in.max(status.database_bytes * SECONDS_PER_GB / 1_000_000_000),
+        restart_seconds: started_in.max(assumed),
+        is_restart_assumed: assumed > started_in,
         memory: look.pods.values().filter_map(memory_limit).min(),
     })
 }
@@ -144,6 +148,7 @@ mod tests {
                 writes_per_second,
                 bytes_per_write,
                 restart_seconds: 45,
+                is_restart_assumed: false,
                 memory,
             };
             readings.longer_log(&[option.to_owned()]).map(|log| log.entries)

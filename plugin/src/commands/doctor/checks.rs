@@ -1,6 +1,7 @@
 //! The checks of `doctor`. Each is a pure function that detects one problem.
 
 mod disks;
+mod history;
 
 use std::collections::BTreeSet;
 
@@ -95,6 +96,7 @@ pub(super) fn examine(examined: &Examined<'_>) -> Vec<Diagnosis> {
         leaders,
         alarms,
         databases,
+        history::postponed_compaction,
         behind,
         slow_disks,
         budgets,

@@ -4,7 +4,7 @@
 use muster_api::values::flags::limits::{OLD_CATCH_UP_ENTRIES, catch_up_entries};
 use muster_api::values::revision::RevisionScale;
 
-use super::catch_up::Readings;
+use super::catch_up::{Readings, SECONDS_PER_GB};
 use crate::objects::ClusterObject;
 use crate::text::{HEAD, bytes, paint, paragraph};
 use crate::view::detail::ClusterDetail;
@@ -61,11 +61,17 @@ fn longer_log(cluster: &ClusterObject, detail: &ClusterDetail, writes: Option<Re
     } else {
         catch_up_entries(&cluster.spec.etcd_options).flag
     };
+    let seconds = writes.restart_seconds;
+    let restart = if writes.is_restart_assumed {
+        format!("Its restart was not measured, and is assumed to take {seconds} s, at {SECONDS_PER_GB} s for each GB")
+    } else {
+        format!("Its quickest pod took {seconds} s to start")
+    };
     Some((
         format!(
-            "The cluster takes {} writes a second, and a restart about {} s. A restarted member misses more writes than the leader \
-             keeps, so it is sent the whole database, which slows rollouts and can pause clients.",
-            writes.writes_per_second, writes.restart_seconds
+            "The cluster takes {} writes a second. {restart}. In that time, a member misses more writes than the leader keeps, so \
+             it is sent the whole database, which slows rollouts and can pause clients.",
+            writes.writes_per_second
         ),
         format!(
             "Add {flag}={} to spec.etcdOptions. That needs about {} of memory in each member for writes of {}. A bulk load \
@@ -100,19 +106,34 @@ mod tests {
         }
     }
 
+    const WRITES: Readings = Readings {
+        writes_per_second: 500,
+        bytes_per_write: 1_000,
+        restart_seconds: 45,
+        is_restart_assumed: false,
+        memory: None,
+    };
+
+    #[test]
+    fn an_assumed_duration_of_a_restart_is_not_stated_as_a_fact() {
+        let example = healthy();
+        for is_restart_assumed in [true, false] {
+            let writes = Readings {
+                is_restart_assumed,
+                ..WRITES
+            };
+            let (state, _) = longer_log(&example.cluster, &detail_of(&example), Some(writes)).unwrap();
+            assert_eq!(state.contains("is assumed to take 45 s"), is_restart_assumed, "{state}");
+        }
+    }
+
     #[test]
     fn a_longer_log_is_suggested_with_the_flag_of_the_members_version() {
-        let writes = Readings {
-            writes_per_second: 500,
-            bytes_per_write: 1_000,
-            restart_seconds: 45,
-            memory: None,
-        };
         for (version, flag) in [("3.5.35", " --experimental-snapshot-"), ("3.6.16", " --snapshot-")] {
             let example = healthy();
             let mut detail = detail_of(&example);
             detail.seats[0].version = Some(version.into());
-            let (_, advice) = longer_log(&example.cluster, &detail, Some(writes)).unwrap();
+            let (_, advice) = longer_log(&example.cluster, &detail, Some(WRITES)).unwrap();
             assert!(advice.contains(&format!("{flag}catchup-entries=50000")), "{advice}");
         }
     }
