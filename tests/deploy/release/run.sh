@@ -85,7 +85,8 @@ test_deploy() {
 	etcdctl deployed put key "without an operator"
 }
 
-# check_image PART: install.yaml has the digest of an index, whose images hold programs for their platforms
+# check_image PART: install.yaml has the digest of an index, whose images hold programs for their platforms. Their files go
+# into $work/ARCHITECTURE.
 check_image() {
 	local index digest entry architecture layer
 	index=$(from_registry "$1/manifests/$VERSION")
@@ -95,8 +96,9 @@ check_image() {
 		architecture=${entry%:*}
 		digest=$(jq -er --arg wanted "$architecture" '.manifests[] | select(.platform.architecture == $wanted) | .digest' <<<"$index")
 		layer=$(from_registry "$1/manifests/$digest" | jq -er '.layers[0].digest')
-		from_registry "$1/blobs/$layer" | tar -xz -C "$work"
-		[[ $(readelf --file-header "$work/muster-$1") == *"${entry#*:}"* ]] || die "the $architecture image of $1 has another program"
+		mkdir -p "$work/$architecture"
+		from_registry "$1/blobs/$layer" | tar -xz -C "$work/$architecture"
+		[[ $(readelf --file-header "$work/$architecture/muster-$1") == *"${entry#*:}"* ]] || die "the $architecture image of $1 has another program"
 	done
 	jq -e 'any(.components[]; .name == "rustls")' "$RELEASE/$1.cdx.json" >/dev/null || die "the SBOM of $1 lacks rustls"
 }
@@ -186,6 +188,8 @@ stage "make deploy"
 test_deploy
 stage "make release"
 test_release
+stage "the arm64 programs"
+tests/deploy/release/arm64.sh "$work/arm64"
 stage "Helm, from oci://"
 test_helm
 stage "signatures"
