@@ -1384,7 +1384,8 @@ spec:
                 description: |-
                   How the leader changes. With Assisted, planned changes queue writes instead of
                   dropping them, and a leader that exits is replaced at once. The agents then use
-                  etcd's peer protocol, which is not a public API. Changing this replaces no pods.
+                  etcd's peer protocol, which is not a public API. With Standard, they use it only if
+                  a member is elected during its defragmentation. Changing this replaces no pods.
                   See docs/guides/leader-changes.md. Default: Standard.
                 enum:
                 - Standard

@@ -8,11 +8,13 @@ use crate::protocol::workload::{LEADER_CHANGE, Replicated};
 
 /// How the leader changes. With Assisted, planned changes queue writes instead of
 /// dropping them, and a leader that exits is replaced at once. The agents then use
-/// etcd's peer protocol, which is not a public API. Changing this replaces no pods.
+/// etcd's peer protocol, which is not a public API. With Standard, they use it only if
+/// a member is elected during its defragmentation. Changing this replaces no pods.
 /// See docs/guides/leader-changes.md. Default: Standard.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum LeaderChange {
-    /// Only through etcd's public API and its own elections.
+    /// Through etcd's public API and its own elections. Only a member that is elected during its defragmentation is also
+    /// sent a Raft message.
     #[default]
     Standard,
     /// The agents also start elections through etcd's peer port.
