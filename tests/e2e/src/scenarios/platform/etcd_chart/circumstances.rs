@@ -44,7 +44,7 @@ pub(super) async fn scaled(cx: &Ctx) -> Result<()> {
     let guide = std::fs::read_to_string(cx.world.bed.root().join("docs/guides/etcd-chart.md"))?;
     let advice = guide
         .split("\n\n")
-        .find(|paragraph| paragraph.starts_with("`kubectl scale"))
+        .find(|paragraph| paragraph.contains("`kubectl scale"))
         .context("no advice")?;
     let mut options = vec![ONE];
     if release.helm.applies_server_side().await? {
