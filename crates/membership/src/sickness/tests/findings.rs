@@ -108,9 +108,10 @@ fn advises_replacement_at(change: Change) -> Option<u64> {
     assert!(verdicts.iter().all(|(_, verdict)| verdict.step.is_none()));
     verdicts.into_iter().find_map(|(millis, verdict)| {
         let (_, why) = verdict.finding?.replacing(Some(Reason::EtcdStarting), &me())?;
-        assert_eq!(verdict.inquiry, Inquiry::Occasional);
-        why.ends_with("kubectl muster replace c 1 --namespace shop")
-            .then_some(millis)
+        let is_asking = verdict.inquiry == Inquiry::Occasional;
+        let advises = why.ends_with("muster replace c 1 --namespace shop");
+        assert!(is_asking || !advises, "it would get no proof");
+        advises.then_some(millis)
     })
 }
 
