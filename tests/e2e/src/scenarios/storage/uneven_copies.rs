@@ -35,6 +35,8 @@ async fn newest_starts_last(cx: &Ctx) -> Result<()> {
         on_volume(&cluster, seat, &copies, r#"cp --archive "$1" "$2""#).await?;
         cx.fault(&format!("cont {} etcd", cluster.path(seat))).await?;
         cluster.converged(3, secs(60)).await?;
+        // A leader that is stopped for its copy causes an election, and the last two copies must have the same term.
+        cluster.lead_from(0).await?;
     }
 
     cx.step("all members stop, and their volumes are restored");
