@@ -6,7 +6,7 @@ use crate::objects::ClusterObject;
 use crate::text::bytes;
 
 /// What ends the risk.
-pub(crate) const ADVICE: &str = "Raise the quota, or turn earlyCompaction on.";
+pub(crate) const ADVICE: &str = "Raise the quota, or turn earlyCompaction on: see docs/guides/restarts.md.";
 
 /// Describes the risk for a database with this many bytes in use, if there is one.
 pub(crate) fn risk(cluster: &ClusterObject, used: u64) -> Option<String> {

@@ -32,7 +32,7 @@ async fn publish(client: &Client, names: &Names, cause: &str) -> kube::Result<()
     subject.extra.uid = set.and_then(|set| set.metadata.uid);
     let note = format!(
         "The etcd chart's check refused a change: {cause}. `kubectl logs job/{names}-check -n {namespace}` has the commands that \
-         fix it, if there are any. If an automatic rollback has replaced that Job, repeat the upgrade without Flux's \
+         fix it, if there are any. If an automatic rollback has removed that Job, repeat the upgrade without Flux's \
          upgrade.remediation, or Helm's --atomic or --rollback-on-failure."
     );
     let event = Event {
