@@ -110,6 +110,7 @@ impl MetricsPage {
     pub(crate) fn progress(&self) -> Counters {
         Counters {
             applied: self.count("etcd_server_proposals_applied_total", ""),
+            committed: self.count("etcd_server_proposals_committed_total", ""),
             has_leader: self.count("etcd_server_has_leader", "") > 0,
             commits: self.count("etcd_disk_backend_commit_duration_seconds_count", ""),
             long_work: LONG_WORK

@@ -43,6 +43,8 @@ pub struct Vitals {
 pub struct Counters {
     /// The applied raft index. etcd updates it only after a whole batch of entries.
     pub applied: u64,
+    /// The committed raft index.
+    pub committed: u64,
     /// The number of commits to the database, which also grows within a batch.
     pub commits: u64,
     /// Whether etcd knows a leader.

@@ -130,7 +130,7 @@ pub(crate) const TRANSFER_INTERVAL: Duration = Duration::from_secs(10);
 /// How long a starting etcd may make no progress under a leader before its status advises a replacement.
 pub(crate) const TIME_TO_STALL_START: Duration = Duration::from_secs(180);
 /// The longest gap between two readings of that etcd after which this time keeps running.
-pub(crate) const LONGEST_READING_GAP: Duration = Duration::from_secs(30);
+pub(crate) const LONGEST_READING_GAP: Duration = Duration::from_secs(60);
 /// How long after one member's restart its clients are taken for the cause of another member's trouble.
 pub(crate) const TIME_TO_PASS_LOAD: Duration = Duration::from_secs(15);
 /// The backoff after the restart of a sick member. It doubles with each further restart.

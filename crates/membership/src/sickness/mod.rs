@@ -30,7 +30,7 @@ pub use signs::{DiskProbe, Proof, Signs};
 pub use witnesses::{Others, Witness, others};
 
 use self::incident::Incident;
-use self::stalled_start::StalledStart;
+use self::stalled_start::Standstill;
 use crate::timing::{FIRST_RESTART_PAUSE, LONGEST_RESTART_PAUSE, TIME_TO_SUSPECT};
 use crate::types::{MemberId, Time};
 
@@ -77,7 +77,7 @@ pub enum Step {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct History {
     incident: Option<Incident>,
-    start: StalledStart,
+    standstill: Option<Standstill>,
     /// The time of the last restart, and the backoff that follows it.
     restarted: Option<(Time, Duration)>,
     /// Whether the disk has hung since that restart.
@@ -101,7 +101,8 @@ impl History {
             self.awaits_disk = false;
             verdict.step = Some(Step::FinishRestart);
         }
-        let start_stalls = self.start.note(signs, now);
+        self.standstill = Standstill::after(self.standstill, signs, now);
+        let start_stalls = self.standstill.is_some_and(Standstill::has_lasted);
         let known = self.incident.take();
         let Some(since) = signs.unserved_since else {
             return verdict;

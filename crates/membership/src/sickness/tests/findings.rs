@@ -124,6 +124,8 @@ fn a_start_that_stalls_beside_a_quorum_names_the_replacement_after_three_minutes
         }
     });
     assert_eq!(with_missed_readings, Some(180_000));
+    let with_page_faults = advises_replacement_at(|signs, millis| process(signs).page_reads = millis / 100_000);
+    assert_eq!(with_page_faults, Some(180_000));
     let after_a_long_load = advises_replacement_at(|signs, millis| {
         if millis < 600_000 {
             vitals(signs).counters = None;
@@ -141,14 +143,14 @@ fn a_start_that_has_another_cause_gets_no_such_advice() {
                 vitals(signs).counters = None;
             }
         }),
-        ("replaying its log", |signs, millis| {
-            counters(signs).applied = millis / 100_000
+        ("following the leader's log", |signs, millis| {
+            counters(signs).applied = 1 + millis / 100_000;
+            counters(signs).committed = 1 + millis / 100_000;
         }),
-        ("one long batch", |signs, millis| {
-            counters(signs).commits = millis / 100_000
-        }),
-        ("a cold cache", |signs, millis| {
-            process(signs).page_reads = millis / 100_000
+        ("one long batch", |signs, _| counters(signs).committed = 900),
+        ("its first batch", |signs, _| {
+            counters(signs).applied = 0;
+            counters(signs).committed = 0;
         }),
         ("receiving a snapshot", |signs, _| {
             counters(signs).long_work = Some(Work::ReceivingSnapshot)

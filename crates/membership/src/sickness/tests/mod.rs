@@ -27,6 +27,7 @@ fn at(millis: u64) -> Time {
 fn stuck(millis: u64) -> Signs {
     let counters = Counters {
         applied: 7,
+        committed: 7,
         has_leader: true,
         commits: 3,
         long_work: None,
