@@ -184,7 +184,8 @@ fn is_synced(status: &Value, commit: &str) -> bool {
 }
 
 fn summary(status: &Value) -> Value {
-    let (sync, state) = (&status["sync"], &status["operationState"]);
+    let sync = &status["sync"];
+    let state = &status["operationState"];
     json!({
         "sync": sync["status"], "revision": sync["revision"], "health": status["health"]["status"],
         "operation": [state["phase"], state["message"]], "conditions": status["conditions"],

@@ -18,7 +18,8 @@ pub(super) async fn handover(cx: &Ctx) -> Result<()> {
     let argocd = ArgoCd::new(cx).await?;
     let application = &argocd.application;
     let release = Release::under_argocd(cx, &argocd).await?;
-    let (cluster, first) = (release.cluster, release.install().await?);
+    let cluster = release.cluster;
+    let first = release.install().await?;
     let writer = Writer::start(&cluster).await?;
 
     let stop_healing = shell::code(cx, GUIDE, "--self-heal=false")?;

@@ -23,7 +23,8 @@ pub(super) async fn run(cx: &Ctx) -> Result<()> {
     let cluster = release.cluster;
     cluster.lead_from(0).await?;
     cx.watch.pause(true);
-    let (ip, pod) = (cluster.pod(0).await?.ip.context("no address")?, cluster.path(0));
+    let ip = cluster.pod(0).await?.ip.context("no address")?;
+    let pod = cluster.path(0);
     cx.fault_at_end(&format!("fast-disk {pod} etcd"));
     cx.fault(&format!("slow-disk {pod} etcd 100")).await?;
     let observe = async {

@@ -64,7 +64,8 @@ impl Source {
         let packed = command.arg(self.repository.join(folder)).output().await?;
         ensure!(packed.status.success(), "{packed:?}");
 
-        let (generation, now) = (&chart["metadata"]["generation"], "2027-01-01T00:00:00Z");
+        let generation = &chart["metadata"]["generation"];
+        let now = "2027-01-01T00:00:00Z";
         let artifact = json!({
             "url": format!("http://{}/chart.tgz", self.address), "path": "chart.tgz", "lastUpdateTime": now,
             "revision": generation.to_string(), "digest": format!("sha256:{:.64}", String::from_utf8(packed.stdout)?),

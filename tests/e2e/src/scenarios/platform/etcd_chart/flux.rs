@@ -20,7 +20,8 @@ pub(super) async fn remediates(cx: &Ctx) -> Result<()> {
     flux.set("driftDetection", json!({ "mode": "enabled" }));
     flux.set("upgrade", json!({ "remediation": { "retries": 2 } }));
     let mut release = Release::under_flux(cx, &flux).await?.with_password("first-secret");
-    let (cluster, first) = (release.cluster, release.install().await?);
+    let cluster = release.cluster;
+    let first = release.install().await?;
     let writer = Writer::start(&cluster).await?;
     release.change_flag().await?;
 

@@ -32,7 +32,8 @@ impl<'a> ArgoCd<'a> {
         let mut application = Application::new(cx, CHART).await?;
         application.manifest["spec"]["source"]["helm"]["releaseName"] = json!("shop");
         application.write("prod/etcd-images.yaml", &json!({}))?;
-        let (parent, copy) = (cx.world.bed.root().join(PARENT), application.folder.join(CHART));
+        let parent = cx.world.bed.root().join(PARENT);
+        let copy = application.folder.join(CHART);
         std::fs::create_dir_all(&copy)?;
         let command = format!(
             "cp --recursive --dereference '{}/.' '{}'",
