@@ -31,6 +31,9 @@ const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
 const OVERDUE: Duration = Duration::from_secs(4);
 /// The number of consecutive failed checks that are tolerated, so that a slow disk does not turn all clients away.
 const MISSES: u8 = 2;
+/// How long a withdrawal outweighs `/readyz`, which an etcd can pass without serving. The agent repeats it every second while that lasts, so
+/// an agent that is down keeps no pod unready.
+const WITHDRAWAL: Duration = Duration::from_secs(3);
 
 /// The readiness, and the facts behind it.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -47,6 +50,8 @@ pub(crate) struct Readiness {
     /// True if etcd has reported ready, and has not failed too many checks since.
     ready: bool,
     misses: u8,
+    /// The time before which no check counts as successful.
+    withdrawn_until: Option<Instant>,
 }
 
 impl Readiness {
@@ -54,6 +59,7 @@ impl Readiness {
     pub(crate) fn note_run(&mut self, runs: Option<(Pid, PathBuf)>) {
         self.restarting &= runs.is_none();
         (self.runs, self.ready, self.misses, self.stopping) = (runs, false, 0, false);
+        self.withdrawn_until = None;
     }
 
     /// Records that etcd was signaled to shut down.
@@ -66,14 +72,16 @@ impl Readiness {
         (self.stopping, self.restarting) = (true, true);
     }
 
-    /// Tolerates no more failed checks, because other members serve. The next successful check ends this.
+    /// Tolerates no more failed checks, because other members serve. The first successful check after [`WITHDRAWAL`] ends this.
     pub(super) fn withdraw(&mut self) {
         self.ready = false;
+        self.withdrawn_until = Some(Instant::now() + WITHDRAWAL);
     }
 
     /// Records the result of a check.
     fn note_check(&mut self, ready: bool) {
-        if ready {
+        let is_withdrawn = self.withdrawn_until.is_some_and(|until| Instant::now() < until);
+        if ready && !is_withdrawn {
             (self.ready, self.misses) = (true, 0);
         } else {
             self.misses = self.misses.saturating_add(1);
@@ -230,6 +238,18 @@ mod tests {
         let second = record(check_of(CHECK_TIMEOUT.as_secs(), false), &readiness);
         assert!(timeout(Duration::from_secs(5), second).await.is_err());
         assert!(!is_ready(&readiness.borrow()));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_withdrawal_outweighs_successful_checks_until_it_is_not_repeated() {
+        let readiness = running();
+        for _ in 0..5 {
+            readiness.send_modify(Readiness::withdraw);
+            record(check_of(2, true), &readiness).await;
+            assert!(!is_ready(&readiness.borrow()));
+        }
+        record(check_of(1, true), &readiness).await;
+        assert!(is_ready(&readiness.borrow()));
     }
 
     #[test]

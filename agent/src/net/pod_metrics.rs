@@ -111,6 +111,7 @@ impl MetricsPage {
         Counters {
             applied: self.count("etcd_server_proposals_applied_total", ""),
             committed: self.count("etcd_server_proposals_committed_total", ""),
+            snapshots: self.count("etcd_network_snapshot_receive_success", ""),
             has_leader: self.count("etcd_server_has_leader", "") > 0,
             commits: self.count("etcd_disk_backend_commit_duration_seconds_count", ""),
             long_work: LONG_WORK

@@ -244,7 +244,7 @@ pub(crate) enum FromAgent {
     Stop,
     /// Stop etcd because its member is leaving, and then request a plan.
     End,
-    /// Fail the readiness probe until etcd reports ready again.
+    /// Fail the readiness probe for some seconds, and then until etcd reports ready.
     Withdraw,
     /// Stop the etcd of this plan, and then request a plan.
     Restart { plan: u64, manner: StopManner },

@@ -163,7 +163,7 @@ impl LauncherHandle {
             .order(FromAgent::Drain { drain }, |state| state.draining = drain)
     }
 
-    /// Fails the readiness probe until etcd reports ready again.
+    /// Fails the readiness probe for some seconds, and then until etcd reports ready.
     pub(crate) fn send_withdraw(&self) -> Result<(), NotConnected> {
         self.shared.send(FromAgent::Withdraw)
     }

@@ -47,6 +47,8 @@ pub struct Counters {
     pub committed: u64,
     /// The number of commits to the database, which also grows within a batch.
     pub commits: u64,
+    /// The number of the leader's snapshots that have arrived whole, including those that etcd has ignored.
+    pub snapshots: u64,
     /// Whether etcd knows a leader.
     pub has_leader: bool,
     /// The defragmentation or the snapshot that etcd reports as being in progress.

@@ -127,6 +127,8 @@ pub(crate) const LONGEST_CONFIRMATION: Duration = Duration::from_secs(30);
 pub(crate) const LONGEST_BUSY_TIME: Duration = Duration::from_secs(60);
 /// The time from one attempt to take leadership from a sick member to the next. etcd drops proposals for an election timeout in each.
 pub(crate) const TRANSFER_INTERVAL: Duration = Duration::from_secs(10);
+/// How long a starting etcd may have a leader without serving before its pod is kept out of the Service.
+pub(crate) const TIME_TO_WITHDRAW_START: Duration = Duration::from_secs(10);
 /// How long a starting etcd may make no progress under a leader before its status advises a replacement.
 pub(crate) const TIME_TO_STALL_START: Duration = Duration::from_secs(180);
 /// The longest gap between two readings of that etcd after which this time keeps running.

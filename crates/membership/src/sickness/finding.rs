@@ -68,9 +68,10 @@ impl Finding {
             (Self::StartStalled, Some(Reason::EtcdStarting)) => (
                 Reason::CannotServe,
                 format!(
-                    "etcd hears the leader but has applied nothing for minutes, while a quorum of the other voters serves: its log \
-                     probably conflicts with theirs, as after a restore of volumes that were copied at different times; a restart \
-                     does not help; to discard the writes that only it has, {}",
+                    "etcd hears the leader but has applied nothing for minutes, while a quorum of the other voters serves; first check \
+                     that the network lets the other members connect to this pod's peer port, because the leader sends its snapshot \
+                     that way; otherwise this member's log conflicts with theirs, as after a restore of volumes that were copied at \
+                     different times, and a restart does not help; in that case, to discard the writes that only it has, {}",
                     advice::replace(me)
                 ),
             ),
@@ -122,6 +123,11 @@ pub(super) fn of_member(incident: &Incident, signs: &Signs, start_stalls: bool, 
     if signs.is_being_replaced {
         return None;
     }
+    let proof = incident.lasting_proof(signs, now);
+    // This goes before the work, which may be snapshots that etcd ignores.
+    if proof.is_some() && start_stalls && !signs.is_defragmenting {
+        return Some(Finding::StartStalled);
+    }
     // Every start reads and applies, even that of a member that is cut off.
     let explains = |work: &Work| {
         signs.leaderless_since.is_none() || matches!(work, Work::ReceivingSnapshot | Work::LoadingSnapshot)
@@ -130,17 +136,11 @@ pub(super) fn of_member(incident: &Incident, signs: &Signs, start_stalls: bool, 
         return Some(Finding::Busy(work));
     }
     let stuck_for = now.since(incident.stuck_since);
-    let proof = signs
-        .proof
-        .and_then(|proof| incident.proof(signs, proof.lifetime(incident.since), now));
     let has_leader = signs.leaderless_since.is_none();
     let is_cut_off = proof.is_some() && !has_leader;
     // No client waits for such a member, and its start takes time.
     if signs.is_defragmenting && !is_cut_off {
         return incident.stands_still(now).then_some(Finding::Stuck);
-    }
-    if proof.is_some() && start_stalls {
-        return Some(Finding::StartStalled);
     }
     if proof.is_some() {
         return (stuck_for >= TIME_TO_WITHDRAW).then_some(Finding::Alone { has_leader });

@@ -138,6 +138,11 @@ impl Incident {
             .filter(|proof| proof.asked_at > self.stuck_since && now.since(proof.asked_at) <= lifetime)
     }
 
+    /// The last proof, for as long as it counts for anything but a restart.
+    pub(super) fn lasting_proof(&self, signs: &Signs, now: Time) -> Option<Proof> {
+        self.proof(signs, signs.proof?.lifetime(self.since), now)
+    }
+
     pub(super) fn forget_withdrawal(&mut self) {
         self.withdrawn_at = None;
     }

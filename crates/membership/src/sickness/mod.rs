@@ -12,6 +12,8 @@
 //! outlast a shorter pause. A [busy](crate::busy) member gets a minute, because a restart adds to its work, or passes its load on. The
 //! time of a defragmentation or of the leader's snapshot does not count, because a restart would throw that work away.
 //!
+//! A voter that keeps starting under a leader is not restarted, but it is kept out of the Service on the same proof: see `stalled_start`.
+//!
 //! The rule changes neither the membership nor the volume, and to [`decide`](crate::decide()) the restart is a crash of etcd. It
 //! is a function of its own because the agent must keep calling it while the volume hangs.
 
@@ -30,7 +32,7 @@ pub use signs::{DiskProbe, Proof, Signs};
 pub use witnesses::{Others, Witness, others};
 
 use self::incident::Incident;
-use self::stalled_start::Standstill;
+use self::stalled_start::Start;
 use crate::timing::{FIRST_RESTART_PAUSE, LONGEST_RESTART_PAUSE, TIME_TO_SUSPECT};
 use crate::types::{MemberId, Time};
 
@@ -60,7 +62,7 @@ pub enum Inquiry {
 /// A step against a sick member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// Fail the readiness probe until etcd serves again.
+    /// Fail the readiness probe for some seconds, and then until etcd reports ready.
     Withdraw,
     /// Transfer leadership. While this member leads, nothing shows that the others can do without it.
     MoveLeader(MemberId),
@@ -77,7 +79,7 @@ pub enum Step {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct History {
     incident: Option<Incident>,
-    standstill: Option<Standstill>,
+    start: Option<Start>,
     /// The time of the last restart, and the backoff that follows it.
     restarted: Option<(Time, Duration)>,
     /// Whether the disk has hung since that restart.
@@ -101,8 +103,9 @@ impl History {
             self.awaits_disk = false;
             verdict.step = Some(Step::FinishRestart);
         }
-        self.standstill = Standstill::after(self.standstill, signs, now);
-        let start_stalls = self.standstill.is_some_and(Standstill::has_lasted);
+        self.start = Start::after(self.start, signs, now);
+        let start_is_slow = self.start.is_some_and(Start::is_slow);
+        let start_stalls = self.start.is_some_and(Start::has_stalled);
         let known = self.incident.take();
         let Some(since) = signs.unserved_since else {
             return verdict;
@@ -111,13 +114,15 @@ impl History {
         let mut incident = known.unwrap_or_else(|| Incident::new(since));
         incident.note(signs, now);
         let is_suspect = now.since(incident.stuck_since) >= TIME_TO_SUSPECT;
-        if is_suspect && signs.can_be_outvoted(start_stalls, now) {
+        if is_suspect && signs.can_be_outvoted(start_is_slow, now) {
             let backs_off = self.restarted.is_some_and(|(at, pause)| now.since(at) < pause);
             verdict.inquiry = Inquiry::Occasional;
             let restart_may_help = signs.has_started && incident.is_curable();
             if restart_may_help && signs.may_restart && !backs_off {
                 verdict.inquiry = Inquiry::Urgent;
                 verdict.step = verdict.step.or_else(|| incident.step(signs, now));
+            } else if start_is_slow && incident.lasting_proof(signs, now).is_some() {
+                verdict.step = verdict.step.or(Some(Step::Withdraw));
             }
         }
         if verdict.inquiry != Inquiry::Urgent {

@@ -119,11 +119,11 @@ impl Signs {
     }
 
     /// Whether it is worth asking if the others serve without this member.
-    pub(super) fn can_be_outvoted(&self, start_stalls: bool, now: Time) -> bool {
+    pub(super) fn can_be_outvoted(&self, start_is_slow: bool, now: Time) -> bool {
         let is_cut_off = self
             .leaderless_since
             .is_some_and(|since| now.since(since) >= TIME_TO_WITHDRAW);
         let is_outvoted = self.voters > quorum(self.voters) && (self.has_started || is_cut_off);
-        (is_outvoted || start_stalls) && !self.is_being_replaced
+        (is_outvoted || start_is_slow) && !self.is_being_replaced
     }
 }

@@ -1,6 +1,7 @@
 //! Stories of one member, played in steps of 250 ms, and the count of witnesses.
 
 mod findings;
+mod starts;
 
 use super::*;
 use crate::busy::{Counters, Process, Vitals, Work};
@@ -30,6 +31,7 @@ fn stuck(millis: u64) -> Signs {
         committed: 7,
         has_leader: true,
         commits: 3,
+        snapshots: 0,
         long_work: None,
     };
     Signs {
