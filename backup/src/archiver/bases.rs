@@ -9,14 +9,15 @@ use muster_api::Reason;
 use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::values::version::Version;
 use tokio::time::{sleep, timeout_at};
+use url::Url;
 
 use super::pace::Pace;
 use super::progress::{Base, Part, Position, Progress, Watching};
 use super::{Context, upload};
-use crate::cli::{Keep, ResultArguments, SaveArguments, TERMINATION_LOG};
+use crate::cli::{ArchiveArguments, Keep, ResultArguments, SaveArguments, TERMINATION_LOG};
 use crate::commands::save;
 use crate::error::BackupError;
-use crate::etcd;
+use crate::etcd::{self, SourceChoice};
 use crate::interrupt::unless;
 use crate::store::SnapshotStore;
 
@@ -152,7 +153,8 @@ impl Bases {
             }
             Err(_) if ctx.shutdown.is_cancelled() => {}
             Err(error) => {
-                let is_etcd = [Reason::NoMemberAnswers, Reason::SnapshotFailed].contains(&error.reason);
+                let is_etcd =
+                    [Reason::NoMemberAnswers, Reason::MembersDiffer, Reason::SnapshotFailed].contains(&error.reason);
                 ctx.progress.send_modify(|it| it.store_errors += u64::from(!is_etcd));
                 ctx.report(Part::Base, Some(format!("cannot take a base snapshot: {error}")));
                 ctx.shutdown.run_until_cancelled(sleep(PAUSE)).await;
@@ -161,7 +163,7 @@ impl Bases {
     }
 }
 
-/// Saves a snapshot of the watched member. Unlike `save`, it does not compare members, as hashing blocks their writes.
+/// Saves a snapshot of the watched member. Unlike `save`, it compares no hashes, as hashing blocks writes.
 async fn snapshot(
     ctx: &Context,
     store: &SnapshotStore,
@@ -186,11 +188,7 @@ async fn snapshot(
             file: TERMINATION_LOG.into(),
         },
     };
-    let choice = unless(
-        &ctx.shutdown,
-        etcd::choose(&arguments.endpoints, &arguments.certificates, None),
-    )
-    .await?;
+    let choice = unless(&ctx.shutdown, choose_watched(own, &watching.member.url)).await?;
     // A member's history can change only through a restart, which closes the watch.
     let since = ctx.progress.borrow().watching.as_ref().map(|it| it.since);
     if !choice.is_current || choice.source.status.cluster != watching.member.cluster || since != Some(watching.since) {
@@ -198,4 +196,14 @@ async fn snapshot(
         return Err(BackupError::new(Reason::NoMemberAnswers, message));
     }
     save::take(store, choice, auth, &arguments, ctx.patience, &ctx.shutdown).await
+}
+
+/// The watched member as the source, unless its revision differs from the majority's. The operator then takes it out of the endpoints.
+async fn choose_watched(arguments: &ArchiveArguments, watched: &Url) -> Result<SourceChoice, BackupError> {
+    let all = etcd::find(&arguments.endpoints, &arguments.certificates, None).await?;
+    let source = etcd::find(std::slice::from_ref(watched), &arguments.certificates, None).await?;
+    for member in &source {
+        etcd::check_member(&member.url, &all, arguments.endpoints.len()).await?;
+    }
+    etcd::choose(source).await
 }

@@ -157,7 +157,7 @@ fn describe(choice: &SourceChoice, arguments: &SaveArguments, at: Timestamp) -> 
     }
 }
 
-/// Chooses the member to take the snapshot from, and compares its data with another member's.
+/// Chooses a member of the majority to take the snapshot from, and compares its hash with another member's.
 async fn choose(arguments: &SaveArguments, patience: Duration) -> Result<SourceChoice, BackupError> {
     let password = arguments
         .password_file
@@ -166,7 +166,12 @@ async fn choose(arguments: &SaveArguments, patience: Duration) -> Result<SourceC
         .transpose();
     let password = password.map_err(|error| BackupError::setting(format!("cannot read --password-file: {error}")))?;
     let password = password.as_deref().map(password_in);
-    let choice = etcd::choose(&arguments.endpoints, &arguments.certificates, password).await?;
+    let mut members = etcd::find(&arguments.endpoints, &arguments.certificates, password).await?;
+    // A doubtful snapshot is asked for because no majority agrees.
+    if !arguments.doubtful {
+        members = etcd::keep_majority(members, arguments.endpoints.len()).await?;
+    }
+    let choice = etcd::choose(members).await?;
     etcd::compare(&choice.source, &choice.others, patience).await?;
     Ok(choice)
 }

@@ -3,14 +3,16 @@
 
 mod agreement;
 mod key_value;
+mod majority;
 mod snapshot;
 mod source;
 pub(crate) mod verify;
 
 pub(crate) use agreement::{agree, compare};
 pub(crate) use key_value::KeyValue;
+pub(crate) use majority::{check_member, keep_majority};
 pub(crate) use snapshot::{Received, receive};
-pub(crate) use source::{LiveMember, SourceChoice, ask, choose, corrupt_member, tls};
+pub(crate) use source::{LiveMember, SourceChoice, ask, choose, corrupt_member, find, tls};
 
 /// etcd's error message, without the gRPC details around it.
 fn error_message(error: &etcd_client::Error) -> String {

@@ -48,11 +48,13 @@ impl SourceStatus {
 
 impl LiveMember {
     /// The revision from a linearizable read, which a lagging or partitioned member does not answer.
-    async fn confirmed_revision(&self) -> Option<i64> {
+    pub(super) async fn confirmed_revision(&self) -> Option<i64> {
         let options = GetOptions::new().with_keys_only().with_limit(1);
         let mut client = self.client.clone();
         let answer = tokio::time::timeout(STATUS, client.get("\0", Some(options))).await;
-        Some(answer.ok()?.ok()?.header()?.revision())
+        let header = answer.ok()?.ok()?.take_header()?;
+        // The client reconnects by itself, and a rollback gives the address to another cluster.
+        (header.cluster_id() == self.status.cluster.0).then(|| header.revision())
     }
 
     /// The member's local revision.
@@ -81,17 +83,12 @@ pub(crate) struct SourceChoice {
     pub(crate) is_current: bool,
 }
 
-/// Chooses the best candidate that has all writes. Without a quorum, no member can confirm that. The member with the
+/// Chooses the first of the members from [`find`] that has all writes. Without a quorum, no member can confirm that. The member with the
 /// highest applied index is then chosen, even a former leader, because saving its data matters all the more.
 ///
 /// # Errors
-/// No voter responds, or the certificate cannot be used.
-pub(crate) async fn choose(
-    endpoints: &[Url],
-    certificates: &CertificateArguments,
-    password: Option<&str>,
-) -> Result<SourceChoice, BackupError> {
-    let mut members = find(endpoints, certificates, password).await?;
+/// That member stops responding.
+pub(crate) async fn choose(mut members: Vec<LiveMember>) -> Result<SourceChoice, BackupError> {
     let revisions = join_all(members.iter().map(LiveMember::confirmed_revision)).await;
     let confirmed = revisions
         .iter()
@@ -124,7 +121,7 @@ pub(crate) async fn choose(
 ///
 /// # Errors
 /// No voter responds, or the certificate cannot be used.
-async fn find(
+pub(crate) async fn find(
     endpoints: &[Url],
     certificates: &CertificateArguments,
     password: Option<&str>,

@@ -1,6 +1,7 @@
 //! Members of an etcd cluster that do what a test wants. A real one neither breaks off nor sends damaged data.
 
 use std::convert::Infallible;
+use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::{self, BoxStream};
@@ -42,6 +43,8 @@ pub(crate) struct Member {
     pub(crate) revision: u64,
     /// The alarm that its Status has.
     pub(crate) alarm: &'static str,
+    /// How long its Status takes.
+    pub(crate) delay: Duration,
 }
 
 /// The revision of a member, unless a test sets another.
@@ -78,6 +81,7 @@ pub(crate) fn member(snapshot: Bytes) -> Member {
         cluster: 5,
         revision: REVISION,
         alarm: "",
+        delay: Duration::ZERO,
     }
 }
 
@@ -94,6 +98,9 @@ impl Member {
                     async move {
                         let path = request.uri().path().to_owned();
                         _ = request.into_body().collect().await;
+                        if path.ends_with("/Status") {
+                            tokio::time::sleep(member.delay).await;
+                        }
                         Ok::<_, Infallible>(member.answer(&path))
                     }
                 });

@@ -108,6 +108,64 @@ async fn nothing_is_saved_of_members_that_differ() {
     assert!(world.files().is_empty());
 }
 
+/// Starts a large database for each revision, and returns their URLs. The first is the preferred source, and has other content.
+async fn at_revisions(revisions: &[u64]) -> String {
+    let mut urls = Vec::new();
+    for (id, revision) in (1..).zip(revisions) {
+        let member = Member {
+            id,
+            leader: 2,
+            size: 2 << 30,
+            revision: *revision,
+            ..member(snapshot(if id == 1 { 3 } else { 2 }))
+        };
+        urls.push(member.start().await);
+    }
+    urls.join(",")
+}
+
+#[tokio::test]
+async fn a_member_whose_revision_is_not_the_majoritys_gives_no_snapshot() {
+    for odd in [41, 43] {
+        let saved = World::new().save(&at_revisions(&[odd, 42, 42]).await, &[]).await;
+        assert_eq!((saved.revision, saved.size), (42, snapshot(2).len() as u64));
+    }
+}
+
+#[tokio::test]
+async fn nothing_is_saved_if_revisions_differ_and_no_majority_is_known() {
+    let (_socket, down) = closed_port();
+    let with_one_down = format!("{},{down}", at_revisions(&[43, 42]).await);
+    for urls in [with_one_down, at_revisions(&[43, 42, 41]).await] {
+        let world = World::new();
+        assert_eq!(world.failure(&save(&urls)).await.reason, Reason::MembersDiffer.name());
+        assert!(world.files().is_empty());
+        assert!(world.save(&urls, &["--doubtful"]).await.doubtful);
+    }
+}
+
+#[tokio::test]
+async fn the_revision_of_another_cluster_or_of_a_member_that_is_cut_off_fails_no_backup() {
+    let behind = Member {
+        id: 2,
+        leader: 2,
+        revision: 7,
+        ..member(snapshot(3))
+    };
+    let stranger = Member {
+        cluster: 6,
+        ..behind.clone()
+    };
+    let cut_off = Member {
+        cut_off: true,
+        ..behind
+    };
+    for other in [stranger, cut_off] {
+        let urls = format!("{},{}", at_revisions(&[42]).await, other.start().await);
+        assert_eq!(World::new().save(&urls, &[]).await.revision, 42);
+    }
+}
+
 #[tokio::test]
 async fn hashes_after_different_compactions_say_nothing() {
     let world = World::new();

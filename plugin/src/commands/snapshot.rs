@@ -11,7 +11,7 @@ use clap::Args;
 use etcd_client::{Client, GetOptions};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use muster_api::{Names, Reason};
+use muster_api::{EtcdClusterStatus, Names, Reason};
 
 use self::file::SnapshotFile;
 use self::progress::TransferProgress;
@@ -65,37 +65,43 @@ pub(super) async fn source(kubernetes: &ApiAccess, names: &Names) -> Result<Pod>
     let pods = running_pods(kubernetes, names).await?;
     let named: Vec<_> = pods.iter().map(ResourceExt::name_any).collect();
     let answers = all_figures(kubernetes, named.iter().map(String::as_str)).await;
-    let mut suspect: Vec<_> = pods
-        .iter()
-        .filter(|pod| !is_ready(pod))
-        .map(ResourceExt::name_any)
-        .collect();
-    suspect.extend(with_hung_disks(kubernetes, names).await);
-    let chosen = choose(names, answers, &suspect, &kubernetes.kubectl)?;
+    // A snapshot must also work without the agents' reports.
+    let cluster = any_cluster(kubernetes, names.cluster()).await.ok();
+    let status = cluster.and_then(|cluster| cluster.status).unwrap_or_default();
+    let unready = pods.iter().filter(|pod| !is_ready(pod)).map(ResourceExt::name_any);
+    let suspects = Suspects {
+        differing: status.differing_seats(),
+        slow: unready.chain(with_hung_disks(&status)).collect(),
+    };
+    let chosen = choose(names, answers, &suspects, &kubernetes.kubectl)?;
     let mut pods = pods.into_iter();
     pods.find(|pod| pod.name_any() == chosen)
         .context("the pod no longer exists")
 }
 
-/// The pods whose agents report a hung disk. In an idle cluster they stay ready. A snapshot must also work without these reports.
-async fn with_hung_disks(kubernetes: &ApiAccess, names: &Names) -> Vec<String> {
-    let status = any_cluster(kubernetes, names.cluster())
-        .await
-        .ok()
-        .and_then(|cluster| cluster.status);
-    let seats = status.unwrap_or_default().seats.into_iter();
+/// The pods whose agents report a hung disk. In an idle cluster they stay ready.
+fn with_hung_disks(status: &EtcdClusterStatus) -> Vec<String> {
+    let seats = status.seats.iter();
     seats
         .filter(|seat| seat.reason == Reason::DiskStalled.name())
-        .map(|seat| seat.name)
+        .map(|seat| seat.name.clone())
         .collect()
 }
 
-/// Chooses a member whose data is not corrupt. A follower is preferred, to keep load off the leader, unless it is `suspect`:
-/// one whose disk hangs still responds.
+/// The pods that respond, but are a last resort.
+#[derive(Debug, Default)]
+struct Suspects {
+    /// Their data is not the majority's. If there is no majority, that is all of them.
+    differing: Vec<String>,
+    /// They are not ready, or their disks hang.
+    slow: Vec<String>,
+}
+
+/// Chooses a member whose data is not corrupt. A follower is preferred, to keep load off the leader, unless it is among the `suspects`.
 fn choose(
     names: &Names,
     answers: Vec<(String, Result<EndpointStatus>)>,
-    suspect: &[String],
+    suspects: &Suspects,
     kubectl: &Kubectl,
 ) -> Result<String> {
     let members: Vec<_> = answers.iter().flat_map(|(_, answer)| answer).collect();
@@ -113,7 +119,14 @@ fn choose(
         match answer {
             Ok(figures) if figures.learner => refusals.push(format!("{name} is a learner")),
             Ok(figures) if corrupt.contains(&figures.member_id) => refusals.push(format!("{name} has corrupt data")),
-            Ok(figures) => voters.push(((suspect.contains(&name), figures.leads()), name)),
+            Ok(figures) => {
+                let drawbacks = [
+                    suspects.differing.contains(&name),
+                    suspects.slow.contains(&name),
+                    figures.leads(),
+                ];
+                voters.push((drawbacks, name));
+            }
             Err(error) => refusals.push(format!("{error:#}")),
         }
     }
@@ -151,16 +164,25 @@ mod tests {
     use super::*;
     use crate::view::tests::figures;
 
+    /// The choice between the follower db-0 and the leader db-1.
+    fn chosen_of_two(differing: &[&str], slow: &[&str]) -> String {
+        let answers = [1, 0].map(|seat| (format!("db-{seat}"), Ok(figures(seat, 1))));
+        let suspects = Suspects {
+            differing: differing.iter().map(ToString::to_string).collect(),
+            slow: slow.iter().map(ToString::to_string).collect(),
+        };
+        choose(&Names::new("db"), answers.into(), &suspects, &Kubectl::new("apps")).unwrap()
+    }
+
     #[test]
     fn a_ready_leader_goes_before_a_follower_that_is_not_ready() {
-        let answers = [1, 0].map(|seat| (format!("db-{seat}"), Ok(figures(seat, 1))));
-        let chosen = choose(
-            &Names::new("db"),
-            answers.into(),
-            &["db-0".into()],
-            &Kubectl::new("apps"),
-        );
-        assert_eq!(chosen.unwrap(), "db-1");
+        assert_eq!(chosen_of_two(&[], &["db-0"]), "db-1");
+    }
+
+    #[test]
+    fn a_member_whose_data_differs_goes_last() {
+        assert_eq!(chosen_of_two(&["db-0"], &["db-1"]), "db-1");
+        assert_eq!(chosen_of_two(&["db-0", "db-1"], &[]), "db-0");
     }
 
     #[test]
@@ -177,7 +199,12 @@ mod tests {
                     }),
                 )
             });
-            choose(&Names::new("db"), answers.into(), &[], &Kubectl::new("apps"))
+            choose(
+                &Names::new("db"),
+                answers.into(),
+                &Suspects::default(),
+                &Kubectl::new("apps"),
+            )
         };
         assert_eq!(chosen(&[]).unwrap(), "db-0");
         assert_eq!(chosen(&["memberID:160 alarm:CORRUPT "]).unwrap(), "db-2");

@@ -14,6 +14,7 @@ use super::bench::{Archiver, Bench};
 use super::members::{output, restore_etcd};
 use super::sample::Sample;
 use crate::bucket::Quirk;
+use crate::etcd::{Member, member, snapshot};
 use crate::world::{World, terminate};
 
 const FORBIDDEN: Quirk = |_, _| Some((403, "InvalidAccessKeyId"));
@@ -101,6 +102,29 @@ async fn a_killed_archiver_resumes_even_at_the_compacted_revision_and_all_is_enc
         assert!(has(b"age-encryption.org/v1") && !has(b"is secret"), "{key}");
     }
     assert_ends_at(&bench, last).await;
+}
+
+#[tokio::test]
+#[ignore = "needs etcd: make archive"]
+async fn no_base_is_taken_from_a_member_whose_revision_is_not_the_majoritys() {
+    let bench = Bench::start(1, 1, false).await;
+    let status = bench.members.client(0).await.status().await.unwrap();
+    // Two members of the same cluster with other data. They respond too late to be watched.
+    let other = Member {
+        cluster: status.header().unwrap().cluster_id(),
+        delay: secs(2),
+        ..member(snapshot(2))
+    };
+    let others = [other.clone().start().await, other.start().await].join(",");
+    let endpoints = format!("{},{others}", bench.members.endpoints());
+    let archiver = Archiver::start(&bench.world, &endpoints, &["--instance=1", "--window=1m"]);
+    let has_refused = async || {
+        ensure!(log(&bench.world).contains("cannot take a base snapshot"));
+        Ok(())
+    };
+    until("the refusal", secs(30), has_refused).await.unwrap();
+    assert!(log(&bench.world).contains("have different revisions, so nothing was saved"));
+    assert_eq!(archiver.metric("bases_total").await.unwrap(), 0.0);
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Values with their text forms and checks, such as IDs, versions, durations and etcd's flags.
 
+pub mod agreement;
 pub mod bytes;
 pub mod cron;
 pub(crate) mod digest;

@@ -1,0 +1,145 @@
+//! Whether two members have the same revision, and whether a member agrees with a majority. The agents and backups share these rules.
+//!
+//! A linearizable read returns at least the revision of every read that ended before it began. So the revisions of reads that alternate
+//! between two members never decrease, unless one of them has applied other writes. That needs no write and no hash, and a member that lags
+//! only responds later. A write between two reads can hide a small difference, so a comparison takes many reads.
+
+use std::time::Duration;
+
+/// How long a comparison may take. After that, it is judged by the reads so far.
+pub const TIME_TO_COMPARE: Duration = Duration::from_secs(10);
+/// The reads of a comparison, at both members together. At 350 writes a second, about one pair in eight shows a difference of one revision.
+const READS: u32 = 120;
+/// The reads without which an interrupted comparison shows no agreement.
+const FEWEST_READS: u32 = 40;
+/// The decreases that show a difference. One could be a single stale read.
+const DECREASES: u32 = 2;
+
+/// The result of a comparison.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Agreement {
+    /// No difference was found.
+    Agrees,
+    /// The data differs.
+    Differs,
+}
+
+/// Linearizable reads, one after the other, that alternate between two members of one cluster.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct AlternatingReads {
+    reads: u32,
+    decreases: u32,
+    last: i64,
+    highest: i64,
+}
+
+impl AlternatingReads {
+    /// Records the revision of the next read.
+    pub fn note(&mut self, revision: i64) {
+        if revision < self.last {
+            self.decreases += 1;
+        }
+        self.reads += 1;
+        self.last = revision;
+        self.highest = self.highest.max(revision);
+    }
+
+    /// Whether another read is needed. A first decrease doubles their number.
+    #[must_use]
+    pub fn needs_more(&self) -> bool {
+        self.decreases < DECREASES && self.reads < READS * (1 + self.decreases)
+    }
+
+    /// What the reads so far show, if anything.
+    #[must_use]
+    pub fn agreement(&self) -> Option<Agreement> {
+        if self.decreases >= DECREASES {
+            Some(Agreement::Differs)
+        } else if self.decreases == 0 && self.reads >= FEWEST_READS {
+            Some(Agreement::Agrees)
+        } else {
+            None
+        }
+    }
+
+    /// The highest revision that either member has returned.
+    #[must_use]
+    pub fn highest_revision(&self) -> i64 {
+        self.highest
+    }
+}
+
+/// Judges one of `voters` by its comparisons with the others. It differs if a majority has other data, or if all were compared and it
+/// is not in a majority. `None` if too few were compared.
+#[must_use]
+pub fn with_majority(comparisons: &[Agreement], voters: usize) -> Option<Agreement> {
+    let differing = comparisons.iter().filter(|other| **other == Agreement::Differs).count();
+    let compared = comparisons.len() + 1;
+    if 2 * (compared - differing) > voters {
+        Some(Agreement::Agrees)
+    } else if 2 * differing > voters || compared >= voters {
+        Some(Agreement::Differs)
+    } else {
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Agreement::{Agrees, Differs};
+    use super::*;
+
+    /// The result and the number of reads, if `revision` gives that of each read by its number, and at most `limit` succeed.
+    fn compared(limit: i64, revision: impl Fn(i64) -> i64) -> (Option<Agreement>, i64) {
+        let mut reads = AlternatingReads::default();
+        let mut count = 0;
+        while reads.needs_more() && count < limit {
+            reads.note(revision(count));
+            count += 1;
+        }
+        (reads.agreement(), count)
+    }
+
+    #[test]
+    fn members_agree_while_the_revisions_do_not_decrease() {
+        assert_eq!(compared(1_000, |_| 7), (Some(Agrees), 120));
+        assert_eq!(compared(1_000, |read| 7 + read / 3), (Some(Agrees), 120));
+    }
+
+    #[test]
+    fn a_member_that_is_ahead_or_behind_differs_even_if_writes_mostly_hide_that() {
+        assert_eq!(compared(1_000, |read| 7 + read % 2), (Some(Differs), 5));
+        assert_eq!(compared(1_000, |read| 7 - read % 2), (Some(Differs), 4));
+        let one_write_between_most_reads = |read: i64| read - read / 100 + read % 2;
+        assert_eq!(compared(1_000, one_write_between_most_reads), (Some(Differs), 201));
+    }
+
+    #[test]
+    fn one_stale_read_or_a_few_reads_show_nothing() {
+        assert_eq!(compared(1_000, |read| if read == 9 { 6 } else { 7 }), (None, 240));
+        assert_eq!(compared(39, |_| 7).0, None);
+        assert_eq!(compared(40, |_| 7).0, Some(Agrees));
+    }
+
+    #[test]
+    fn a_member_differs_if_the_majority_disagrees_or_there_is_none() {
+        for (comparisons, voters, expected) in [
+            (&[Agrees, Agrees][..], 3, Some(Agrees)),
+            (&[Agrees, Differs], 3, Some(Agrees)),
+            (&[Agrees], 3, Some(Agrees)),
+            (&[Differs, Differs], 3, Some(Differs)),
+            (&[Differs], 3, None),
+            (&[], 3, None),
+            (&[], 1, Some(Agrees)),
+            (&[Differs], 2, Some(Differs)),
+            (&[Agrees, Differs, Differs], 4, Some(Differs)),
+            (&[Differs, Differs, Differs], 5, Some(Differs)),
+        ] {
+            assert_eq!(
+                with_majority(comparisons, voters),
+                expected,
+                "{comparisons:?} of {voters}"
+            );
+        }
+    }
+}
