@@ -16,6 +16,7 @@ mod pending;
 mod quota;
 mod request_limits;
 mod requests;
+mod revision;
 mod session;
 mod stored;
 mod version;

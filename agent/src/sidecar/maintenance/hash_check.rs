@@ -13,6 +13,7 @@ use anyhow::{Result, ensure};
 use futures::future::join_all;
 use muster_api::protocol::names::METRICS_PORT;
 use muster_api::protocol::status_report::DataHash;
+use muster_api::values::agreement::{Agreement, with_majority};
 use muster_membership::{Identity, MemberId};
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -43,6 +44,8 @@ struct HashCheckResult {
     hashes: Vec<DataHash>,
     /// The revision at which the data differs from that of the majority.
     differs_at: Option<i64>,
+    /// The revision of the last comparison, if the data was that of the majority.
+    agrees_at: Option<i64>,
 }
 
 /// Compares the local member's data hashes with those of the other voters.
@@ -79,6 +82,11 @@ impl HashCheck {
     /// The revision at which the local data differs from that of the majority, if it does.
     pub(super) fn differs_at(&self) -> Option<i64> {
         self.result.borrow().differs_at
+    }
+
+    /// The revision at which the local data was last compared, if it was that of the majority.
+    pub(super) fn agrees_at(&self) -> Option<i64> {
+        self.result.borrow().agrees_at
     }
 }
 
@@ -178,7 +186,10 @@ impl HashCheckWorker {
         if let Some(revision) = differs_at.filter(|_| self.data.borrow().differs_at != differs_at) {
             tracing::error!("this member's data differs from the majority's at revision {revision}");
         }
-        self.data.send_modify(|data| data.differs_at = differs_at);
+        self.data.send_modify(|data| {
+            data.differs_at = differs_at;
+            data.agrees_at = (!verdict.differs).then_some(verdict.revision);
+        });
         Ok(())
     }
 
@@ -215,12 +226,17 @@ fn judge(mine: &[DataHash], others: &[Vec<DataHash>], voters: usize, judged: Opt
     recent.find_map(|own| {
         let is_like = |other: &&DataHash| (other.revision, other.since) == (own.revision, own.since);
         let theirs = others.iter().filter_map(|hashes| hashes.iter().find(is_like));
-        let (same, other): (Vec<&DataHash>, Vec<&DataHash>) = theirs.partition(|other| other.hash == own.hash);
-        let (same, other) = (same.len() + 1, other.len());
-        let differs = 2 * other > voters || (same + other >= voters && 2 * same <= voters);
-        (differs || 2 * same > voters).then_some(Verdict {
+        let compare = |other: &DataHash| {
+            if other.hash == own.hash {
+                Agreement::Agrees
+            } else {
+                Agreement::Differs
+            }
+        };
+        let comparisons: Vec<_> = theirs.map(compare).collect();
+        Some(Verdict {
             revision: own.revision,
-            differs,
+            differs: with_majority(&comparisons, voters)? == Agreement::Differs,
         })
     })
 }

@@ -13,6 +13,7 @@ mod hash_check;
 mod next_password;
 mod password;
 mod reach;
+mod revision_check;
 mod slow_disk;
 mod space;
 mod superseded;
@@ -34,6 +35,7 @@ use self::hash_check::HashCheck;
 pub(crate) use self::password::Problem as PasswordProblem;
 use self::password::RootPassword;
 use self::reach::Reach;
+use self::revision_check::RevisionCheck;
 use self::slow_disk::SlowDisk;
 use self::space::Space;
 use self::users::Users;
@@ -54,6 +56,7 @@ pub(crate) struct Maintenance {
     former_alarms: FormerAlarms,
     pub(crate) space: Space,
     hash_check: HashCheck,
+    revision_check: RevisionCheck,
     /// The local revision, while etcd's own check has raised `CORRUPT` for this member.
     alarmed_at: Option<i64>,
     reach: Reach,
@@ -77,6 +80,7 @@ impl Maintenance {
             former_alarms: FormerAlarms::start(ctx),
             space: Space::start(ctx)?,
             hash_check: HashCheck::start(ctx),
+            revision_check: RevisionCheck::start(ctx),
             alarmed_at: None,
             reach: Reach::start(ctx),
             slow_disk: SlowDisk::start(ctx, events.clone()),
@@ -92,6 +96,7 @@ impl Maintenance {
         self.failover.update(view);
         self.former_alarms.update(view);
         self.space.update(view);
+        self.revision_check.update(view, self.hash_check.agrees_at());
         self.alarmed_at = view.usage.is_at_fault.then_some(view.usage.revision.cast_signed());
         self.reach.update(view);
         self.slow_disk.update(view);
@@ -136,6 +141,7 @@ impl Maintenance {
 
     /// The revision at which the local data differs from that of the majority, if it does.
     pub(crate) fn data_differs_at(&self) -> Option<i64> {
-        self.hash_check.differs_at().or(self.alarmed_at)
+        let found = self.hash_check.differs_at().or(self.revision_check.differs_at());
+        found.or(self.alarmed_at)
     }
 }
