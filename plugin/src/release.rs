@@ -86,12 +86,6 @@ fn assemble(set: &StatefulSet, ready: i32, parts: Vec<EtcdClusterStatus>) -> Clu
         .map(with_findings)
         .collect();
     let sees = |quorum| status.seats.iter().any(|seat| seat.quorum == quorum);
-    let is_well = |seat: &SeatStatus| {
-        seat.quorum == Quorum::Ok
-            && seat.alarms.is_empty()
-            && seat.differs_at.is_none()
-            && seat.reason != Reason::AuthenticationUnsettled.name()
-    };
     let phase = match ready {
         _ if spec.size == 0 => Reason::Hibernated.name(),
         0 if sees(Quorum::Lost) && !sees(Quorum::Ok) => Reason::QuorumLost.name(),
@@ -105,6 +99,15 @@ fn assemble(set: &StatefulSet, ready: i32, parts: Vec<EtcdClusterStatus>) -> Clu
         spec,
         status: Some(status),
     }
+}
+
+/// Whether a seat reports nothing that makes a cluster with ready pods `Degraded`.
+pub(crate) fn is_well(seat: &SeatStatus) -> bool {
+    let faults = [Reason::AuthenticationUnsettled, Reason::CertificateUnusable];
+    seat.quorum == Quorum::Ok
+        && seat.alarms.is_empty()
+        && seat.differs_at.is_none()
+        && faults.iter().all(|fault| seat.reason != fault.name())
 }
 
 /// Adds to a seat's message what the operator would put into conditions.

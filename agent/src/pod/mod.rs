@@ -5,3 +5,4 @@ pub(crate) mod config;
 pub(crate) mod environment;
 pub(crate) mod etcd_image;
 pub(crate) mod root_password;
+pub(crate) mod trust;

@@ -97,7 +97,8 @@ pub(crate) fn recover(me: &Me) -> String {
 }
 
 /// The command that gives this seat a new member on a new volume.
-pub(crate) fn replace(me: &Me) -> String {
+#[must_use]
+pub fn replace(me: &Me) -> String {
     let (name, seat, flag) = (me.cluster_name(), me.seat.0, plugin_flag(me));
     format!("replace the member: kubectl muster replace {name} {seat}{flag}")
 }

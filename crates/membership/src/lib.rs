@@ -70,7 +70,7 @@
 //!    newest copy of a member's data is kept until the seat votes again. The operator deletes a PVC only after an agent
 //!    has confirmed the removal that the operator ordered (`running::replacement`).
 
-mod advice;
+pub mod advice;
 mod backoff;
 pub mod busy;
 mod decide;

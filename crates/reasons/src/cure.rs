@@ -143,6 +143,10 @@ pub enum Cure {
     RenewTokens,
     /// Scale down to this size, so that a rollout no longer waits for pods that have no room.
     MakeRoom(u32),
+    /// Make this many members load their CAs at the same time. Their data is on PVCs.
+    DeleteAllPods(u32),
+    /// The same for members whose data may not outlive their pods.
+    RestartInPlace,
 }
 
 /// What the seats' PVCs need in order to match a new template.
@@ -282,6 +286,9 @@ impl Cure {
             Self::NewPvc(_) => "a corrected class or size applies only to a new PVC".into(),
             Self::RenewTokens => "new pods get valid tokens at once".into(),
             Self::MakeRoom(size) => format!("scale down to {size} until the rollout is complete"),
+            Self::DeleteAllPods(_) => "a rolling restart would stall, so restart all members together, which keeps the data on their PVCs".into(),
+            Self::RestartInPlace => "do not delete the pods, which loses data that is not on PVCs, but restart etcd in each of them \
+                (docs/guides/etcd-chart-recovery.md#if-the-ca-has-changed)".into(),
         }
     }
 
@@ -321,6 +328,7 @@ impl Cure {
             }
             .steps(),
             Self::RenewTokens => vec![Step::Restart],
+            Self::DeleteAllPods(replicas) => vec![Step::DeletePods((0..*replicas).collect())],
             Self::MakeRoom(size) => vec![installer.choose(Step::Scale(*size), Step::Apply, Step::Apply)],
             _ => Vec::new(),
         }

@@ -115,7 +115,7 @@ reasons! {
     CARotationHeld: Condition OperatorEvent, Neutral, "A CA rotation is on hold because spec.tls.holdRotation is set.";
     CannotServe: Seat, SeatFault, "etcd is running but completes no linearizable read. The message says whether the other voters serve.";
     CatchingUp: Seat, Neutral, "The member is receiving the log or a snapshot, and has not caught up with the leader yet.";
-    CertificateUnusable: Condition OperatorEvent, Neutral, "A certificate that you or cert-manager provide is missing or invalid.";
+    CertificateUnusable: Seat AgentEvent Condition OperatorEvent, SeatFault, "A certificate is missing or invalid, or does not verify against the CAs with which etcd started.";
     CertificatesExpiring: Condition OperatorEvent, Neutral, "Certificates were not renewed on time and will expire soon.";
     CertificatesLost: Condition OperatorEvent, Neutral, "A certificate is missing or has expired, and no CA that the pods trust can issue a new one.";
     ChangingPeerUrl: Seat, Neutral, "The member's peer URL is being updated.";
@@ -174,7 +174,7 @@ reasons! {
     MemberProbablyLost: Condition OperatorEvent, NeedsUser, "A member's node is probably gone for good; the message has the command that replaces the member.";
     MemberRemoved: Seat AgentEvent, Neutral, "A member was removed from the cluster.";
     MemberReplaced: AgentEvent, Neutral, "A member that lost its volume was removed so that its seat can rejoin.";
-    MembersDiffer: Condition OperatorEvent Backup, Neutral, "Two members have different data at the same revision.";
+    MembersDiffer: AgentEvent Condition OperatorEvent Backup, Neutral, "Two members have different data: their hashes or their revisions differ.";
     MembersNotReady: Condition OperatorEvent, Consequence, "Some members that should be serving are not ready.";
     MembersReady: Condition OperatorEvent, Neutral, "All wanted members are voting and ready.";
     MembersShareNode: Condition OperatorEvent, Neutral, "Several members run on the same node and would fail together.";

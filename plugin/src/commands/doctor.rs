@@ -50,12 +50,14 @@ pub(crate) struct DoctorArguments {
 /// Runs the command and returns the exit code.
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> Result<i32> {
     let mut look = look(kubernetes, &arguments.name).await?;
-    if look.cluster.spec.is_release {
-        crate::objects::needs_operator(kubernetes, &arguments.name).await?;
+    // The advice of these checks, and the suggestions, need the operator.
+    let has_operator = !look.cluster.spec.is_release;
+    let mut found = Vec::new();
+    if has_operator {
+        let unreported = zones::unreported(kubernetes, &look).await;
+        look.detail.conditions.extend(unreported);
+        found = services::examine(kubernetes, &look).await;
     }
-    let unreported = zones::unreported(kubernetes, &look).await;
-    look.detail.conditions.extend(unreported);
-    let mut found = services::examine(kubernetes, &look).await;
     found.extend(examine(&Examined {
         detail: &look.detail,
         cluster: &look.cluster,
@@ -65,9 +67,11 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> 
     }));
     if let Some(data) = for_programs(arguments.output, &found)? {
         print(&data)?;
-    } else {
+    } else if has_operator {
         let writes = catch_up::read(kubernetes, &look).await;
         print(&(text(&look.detail, &found) + &suggestions::text(&look.cluster, &look.detail, writes)))?;
+    } else {
+        print(&text(&look.detail, &found))?;
     }
     Ok(exit_code(&found))
 }

@@ -21,7 +21,6 @@ const WITHOUT_MODE: &[Reason] = &[
     R::BackupUnreadable,
     R::CARotated,
     R::CatchingUp,
-    R::CertificateUnusable,
     R::CertificatesExpiring,
     R::CertificatesLost,
     R::ChangingPeerUrl,

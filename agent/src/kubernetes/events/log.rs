@@ -204,6 +204,31 @@ pub(crate) fn authentication_unsettled(seat: Seat, why: &str) -> SeatEvent {
     }
 }
 
+/// The Event for a member whose data differs from the majority's at `revision`. `replacement` is the advice to replace it.
+pub(crate) fn members_differ(seat: Seat, revision: i64, replacement: &str) -> SeatEvent {
+    SeatEvent {
+        warning: true,
+        reason: Reason::MembersDiffer,
+        note: format!(
+            "its data differs from the majority's at revision {revision}, so its clients get other results; if most members report \
+             this, restore a snapshot; otherwise, to discard the writes that only it has, {replacement}"
+        ),
+        seat,
+        member: None,
+    }
+}
+
+/// The Event for a mounted certificate that does not verify.
+pub(crate) fn certificate_unusable(seat: Seat, why: &str) -> SeatEvent {
+    SeatEvent {
+        warning: true,
+        reason: Reason::CertificateUnusable,
+        note: why.to_owned(),
+        seat,
+        member: None,
+    }
+}
+
 /// The Event for a full database that the agents cannot free, with the `cause` of that.
 pub(crate) fn database_full(seat: Seat, cause: &str) -> SeatEvent {
     SeatEvent {

@@ -22,6 +22,7 @@ use ring::hmac;
 use serde_json::json;
 
 use crate::pod::certificates::Certificates;
+use crate::pod::trust::loaded_file;
 use crate::volume::identity::write_atomically;
 
 /// A year. Default tokens are extended by each use, so existing clients may never log in a second time. A token is useless
@@ -49,9 +50,22 @@ pub(crate) fn prepare(
     if !certificates.are_used() {
         return Ok(Vec::new());
     }
+    record_cas(certificates, dir);
     let mut flags = gateway_flags(certificates, dir)?.to_vec();
     flags.extend(token_flag(certificates, dir, options, own_key)?);
     Ok(flags)
+}
+
+/// Records the CAs that etcd is about to load. A failure only costs the [check of the certificates](crate::pod::trust), and an earlier
+/// start's record must not mislead that.
+fn record_cas(certificates: &Certificates, dir: &Path) {
+    for certificate in Certificate::MOUNTED {
+        let name = loaded_file(certificate);
+        let bundle = fs::read(certificates.path(certificate, "ca.crt"));
+        if !bundle.is_ok_and(|bundle| keep(dir, &name, &bundle).is_ok()) {
+            _ = fs::remove_file(dir.join(name));
+        }
+    }
 }
 
 fn gateway_flags(certificates: &Certificates, dir: &Path) -> anyhow::Result<[String; 3]> {

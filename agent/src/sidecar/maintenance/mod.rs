@@ -5,6 +5,7 @@
 
 mod applied_index;
 mod auth;
+mod certificate_check;
 mod downgrade;
 mod failover;
 mod followers;
@@ -28,6 +29,7 @@ use muster_api::protocol::status_report::{DataHash, DiskReport};
 
 use self::applied_index::AppliedIndex;
 use self::auth::Auth;
+use self::certificate_check::CertificateCheck;
 use self::downgrade::Downgrade;
 use self::failover::Failover;
 use self::former_alarms::FormerAlarms;
@@ -49,6 +51,7 @@ use crate::kubernetes::{EventWriter, Publisher};
 pub(crate) struct Maintenance {
     applied_index: AppliedIndex,
     auth: Auth,
+    certificate_check: CertificateCheck,
     password: RootPassword,
     users: Users,
     downgrade: Downgrade,
@@ -73,6 +76,7 @@ impl Maintenance {
         Ok(Self {
             applied_index: AppliedIndex::start(ctx),
             auth: Auth::start(ctx, publisher.auth.clone()),
+            certificate_check: CertificateCheck::start(ctx),
             password: RootPassword::start(ctx),
             users: Users::start(ctx, publisher.users.clone())?,
             downgrade: Downgrade::start(ctx),
@@ -101,6 +105,7 @@ impl Maintenance {
         self.reach.update(view);
         self.slow_disk.update(view);
         self.auth.update(view);
+        self.certificate_check.update(view);
         self.users.update(view);
         self.password.update(view);
         marker
@@ -109,6 +114,11 @@ impl Maintenance {
     /// Does what must be done while etcd serves and before this pod is replaced.
     pub(crate) async fn prepare_next_pod(&self) {
         self.password.prepare_next_pod().await;
+    }
+
+    /// What is wrong with the mounted certificates, if anything, and the cure.
+    pub(crate) fn certificate_problem(&self) -> Option<String> {
+        self.certificate_check.problem()
     }
 
     /// What is wrong with the chart's root password, if anything.

@@ -20,6 +20,7 @@ pub(super) struct Explanation {
 pub(super) struct Details {
     pub(super) installer: Installer,
     pub(super) finding: Option<Finding>,
+    pub(super) certificate_problem: Option<String>,
     pub(super) password_problem: Option<PasswordProblem>,
     /// How much of the database a learner has received.
     pub(super) transfer: Option<String>,
@@ -28,10 +29,16 @@ pub(super) struct Details {
     pub(super) unreachable: Option<String>,
 }
 
-/// A hung disk goes first, because other agents act on that reason. Then come the root password, another finding that says more
-/// than the decision, and the decision.
+/// A hung disk goes first, because other agents act on that reason. Then come the certificates, the root password, another finding that
+/// says more than the decision, and the decision.
 pub(super) fn compose(decided: Explanation, details: &Details, me: &Me) -> Explanation {
     let disk_hangs = details.finding == Some(Finding::DiskStalled);
+    if !disk_hangs && let Some(problem) = &details.certificate_problem {
+        return Explanation {
+            reason: Some(Reason::CertificateUnusable),
+            message: problem.clone(),
+        };
+    }
     if !disk_hangs && let Some(problem) = &details.password_problem {
         return Explanation {
             reason: Some(Reason::AuthenticationUnsettled),
@@ -119,6 +126,22 @@ mod tests {
             let details = Details {
                 finding,
                 password_problem,
+                ..Details::default()
+            };
+            assert_eq!(composed(Reason::Serving, "", &details).reason, Some(reason));
+        }
+    }
+
+    #[test]
+    fn a_certificate_goes_before_everything_but_a_hung_disk() {
+        for (finding, reason) in [
+            (Finding::Stuck, Reason::CertificateUnusable),
+            (Finding::DiskStalled, Reason::DiskStalled),
+        ] {
+            let details = Details {
+                finding: Some(finding),
+                certificate_problem: Some("a new CA".into()),
+                password_problem: Some(PasswordProblem::Rejected),
                 ..Details::default()
             };
             assert_eq!(composed(Reason::Serving, "", &details).reason, Some(reason));

@@ -8,6 +8,7 @@ mod state;
 #[cfg(test)]
 mod tests;
 mod transfer;
+mod warnings;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -15,7 +16,6 @@ use std::sync::Arc;
 use muster_api::HexId;
 use muster_api::crd::status::{Quorum, SeatPhase, SeatStatus};
 use muster_api::protocol::status_report::StatusReport;
-use muster_api::reasons::cure::Installer;
 use muster_api::values::version::MinorVersion;
 use muster_membership::Action;
 use muster_membership::sickness::Finding;
@@ -36,7 +36,7 @@ use super::member::LocalMember;
 use super::metrics::AgentMetrics;
 use super::sickness::SicknessReport;
 use crate::kubernetes::events::SeatEvent;
-use crate::kubernetes::events::log::{EventLog, authentication_unsettled, database_full};
+use crate::kubernetes::events::log::EventLog;
 use crate::kubernetes::{EventWriter, LeaderView, Publisher};
 use crate::process::runtime::send_change;
 
@@ -151,28 +151,14 @@ impl Reporter {
                 self.events.send(event);
             }
         }
-        let compacted = maintenance.space.compaction_event(now);
-        for event in compacted
-            .into_iter()
-            .chain(self.warning_without_operator(maintenance, now))
-        {
+        let installer = self.ctx.workload.settings().installer;
+        let mut lasting = warnings::of_seat(&member.observed.me, state, maintenance, installer, now);
+        lasting.extend(maintenance.space.compaction_event(now));
+        for event in lasting {
             if self.event_log.is_new(&event, now) {
                 self.events.send(event);
             }
         }
-    }
-
-    /// The Event for a fault that an operator would put into the cluster's conditions.
-    fn warning_without_operator(&self, maintenance: &Maintenance, now: Time) -> Option<SeatEvent> {
-        if self.ctx.workload.settings().installer == Installer::Operator {
-            return None;
-        }
-        let state = self.state.as_ref()?;
-        if state.reason == Some(Reason::AuthenticationUnsettled) {
-            return Some(authentication_unsettled(self.ctx.seat, &state.why));
-        }
-        let cause = maintenance.space.why_still_full(now)?;
-        Some(database_full(self.ctx.seat, &cause))
     }
 
     /// The decision's reason and message, with what the core does not know.
@@ -187,6 +173,7 @@ impl Reporter {
         let details = Details {
             installer: self.ctx.workload.settings().installer,
             finding,
+            certificate_problem: maintenance.certificate_problem(),
             password_problem: maintenance.password_problem(),
             transfer: self
                 .transfer

@@ -78,7 +78,10 @@ fn listed(place: Place) -> BTreeSet<String> {
 #[test]
 fn the_reasons_of_the_core_are_those_that_the_table_has_for_seats() {
     let core = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/membership/src");
-    assert_eq!(named(&core), listed(Place::Seat));
+    let mut reasons = named(&core);
+    // Only the agent knows the certificates.
+    reasons.insert(Reason::CertificateUnusable.name().to_owned());
+    assert_eq!(reasons, listed(Place::Seat));
 }
 
 #[test]

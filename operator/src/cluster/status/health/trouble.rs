@@ -81,6 +81,10 @@ impl HealthInput<'_> {
             };
             return trouble(Reason::CertificateUnusable, message);
         }
+        let has_unusable_certificate = |seat: &&SeatStatus| seat.reason == Reason::CertificateUnusable.name();
+        if let Some(seat) = self.current_seats().find(has_unusable_certificate) {
+            return trouble(Reason::CertificateUnusable, sentence(seat));
+        }
         if !progressing && !self.unready().is_empty() {
             return trouble(Reason::MembersNotReady, self.waiting_seats());
         }

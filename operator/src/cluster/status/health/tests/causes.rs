@@ -74,3 +74,14 @@ fn a_recovery_is_suggested_only_while_no_member_has_a_quorum() {
     case.pods.iter_mut().for_each(|pod| pod.ready = false);
     assert!(suggests(&case));
 }
+
+#[test]
+fn a_ready_pod_whose_certificate_does_not_verify_degrades_the_cluster() {
+    let mut case = at_rest(3);
+    case.status.seats[1].reason = Reason::CertificateUnusable.name().into();
+    case.status.seats[1].why = "the CA is new".into();
+    let health = case.assess();
+    assert_eq!(health.holds(READY), Some(false));
+    assert_eq!(health.cause, Some(Reason::CertificateUnusable));
+    assert!(health.finding(DEGRADED).unwrap().message.contains("the CA is new"));
+}

@@ -1,0 +1,175 @@
+//! Verifies the mounted certificates against a set of CAs.
+//!
+//! etcd reads its certificates for each handshake, but its CAs only when it starts. So a certificate of a new CA locks out every new
+//! connection, while the open ones keep the cluster running.
+
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use muster_api::protocol::names::Certificate;
+use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::crypto::ring::default_provider;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
+use rustls::{CertificateError, RootCertStore};
+use x509_cert::der::Decode as _;
+
+use super::certificates::Certificates;
+
+/// Each certificate that is shown, and the one whose `ca.crt` verifies it: at etcd's client port, at both ends of a peer connection, and
+/// in the agents.
+const HANDSHAKES: [(Certificate, Certificate); 4] = [
+    (Certificate::Agent, Certificate::Server),
+    (Certificate::Agent, Certificate::Peer),
+    (Certificate::Peer, Certificate::Peer),
+    (Certificate::Server, Certificate::Agent),
+];
+
+/// A mounted certificate that does not verify.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Unusable {
+    certificate: Certificate,
+    /// The name of the CA that signed it. Empty if the certificate cannot be parsed.
+    issuer: String,
+    pub(crate) cause: Cause,
+}
+
+/// Why a certificate does not verify.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// It verifies against the mounted CAs, but not against those with which etcd started.
+    NotLoaded,
+    /// No valid CA in the mounted `ca.crt` of this certificate has signed it.
+    NoCa(Certificate),
+    /// It is faulty itself, as this clause says.
+    Faulty(String),
+}
+
+impl fmt::Display for Unusable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { issuer, .. } = self;
+        write!(
+            f,
+            "new connections fail, because the {} certificate",
+            self.certificate.folder()
+        )?;
+        if !issuer.is_empty() {
+            write!(f, " from the CA {issuer}")?;
+        }
+        match &self.cause {
+            Cause::NotLoaded => f.write_str(
+                " does not verify against the CAs with which etcd started: that CA is new, has a new key, or has expired and been renewed",
+            ),
+            Cause::NoCa(verifier) => write!(
+                f,
+                " does not verify against the {} certificate's ca.crt; one CA must sign all three certificates (server, peer and agent), \
+                 which a SelfSigned issuer does not: issue them all again from one valid CA",
+                verifier.folder()
+            ),
+            Cause::Faulty(fault) => write!(f, " {fault}; issue it again"),
+        }
+    }
+}
+
+/// The file in the pod's run directory with a certificate's `ca.crt` as it was when etcd last started.
+pub(crate) fn loaded_file(certificate: Certificate) -> String {
+    format!("loaded-{}-ca.crt", certificate.folder())
+}
+
+/// The first certificate that does not verify. `run_dir` is the pod's run directory if etcd is running. The mounted CAs go first, because
+/// a restart helps only once they fit.
+pub(crate) fn find_unusable(certificates: &Certificates, run_dir: Option<&Path>, now: Duration) -> Option<Unusable> {
+    let read = |certificate, file| std::fs::read(certificates.path(certificate, file)).unwrap_or_default();
+    let against = |shown, verifier, bundle: &[u8]| verify(shown, &read(shown, "tls.crt"), verifier, bundle, now).err();
+    let against_mounted = |(shown, verifier)| against(shown, verifier, &read(verifier, "ca.crt"));
+    let against_loaded = |(shown, verifier)| {
+        let loaded = std::fs::read(run_dir?.join(loaded_file(verifier))).ok()?;
+        against(shown, verifier, &loaded).map(|unusable| Unusable {
+            cause: Cause::NotLoaded,
+            ..unusable
+        })
+    };
+    let mounted = HANDSHAKES.into_iter().find_map(against_mounted);
+    mounted.or_else(|| HANDSHAKES.into_iter().find_map(against_loaded))
+}
+
+/// Verifies the PEM `chain` of the certificate `shown` against the `bundle` of `verifier`, at `now` after the Unix epoch.
+fn verify(
+    shown: Certificate,
+    chain: &[u8],
+    verifier: Certificate,
+    bundle: &[u8],
+    now: Duration,
+) -> Result<(), Unusable> {
+    let chain: Vec<_> = CertificateDer::pem_slice_iter(chain).flatten().collect();
+    let parsed = chain
+        .first()
+        .and_then(|leaf| x509_cert::Certificate::from_der(leaf).ok());
+    let unusable = |cause| Unusable {
+        certificate: shown,
+        issuer: parsed
+            .iter()
+            .map(|leaf| leaf.tbs_certificate().issuer().to_string())
+            .collect(),
+        cause,
+    };
+    let Some((leaf, intermediates)) = chain.split_first() else {
+        return Err(unusable(Cause::Faulty("is missing from tls.crt".into())));
+    };
+    let fault = match handshake(shown, leaf, intermediates, valid_cas(bundle, now), now) {
+        Ok(()) => return Ok(()),
+        Err(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
+            return Err(unusable(Cause::NoCa(verifier)));
+        }
+        // The text of these errors has the present time, so the message would keep changing.
+        Err(CertificateError::Expired | CertificateError::ExpiredContext { .. }) => "has expired".to_owned(),
+        Err(CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. }) => {
+            "is not valid yet by this node's clock".to_owned()
+        }
+        Err(other) => format!("is invalid ({other})"),
+    };
+    Err(unusable(Cause::Faulty(fault)))
+}
+
+/// Verifies a chain as the other side of a handshake does, apart from the names.
+fn handshake(
+    shown: Certificate,
+    leaf: &CertificateDer<'_>,
+    intermediates: &[CertificateDer<'_>],
+    cas: RootCertStore,
+    now: Duration,
+) -> Result<(), CertificateError> {
+    let (provider, now) = (Arc::new(default_provider()), UnixTime::since_unix_epoch(now));
+    let verified = if shown == Certificate::Agent {
+        let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(cas), provider).build();
+        // It refuses only an empty set of CAs.
+        let verifier = verifier.map_err(|_| CertificateError::UnknownIssuer)?;
+        verifier.verify_client_cert(leaf, intermediates, now).map(drop)
+    } else {
+        let algorithms = provider.signature_verification_algorithms.all;
+        ParsedCertificate::try_from(leaf)
+            .and_then(|leaf| verify_server_cert_signed_by_trust_anchor(&leaf, &cas, intermediates, now, algorithms))
+    };
+    verified.map_err(|error| match error {
+        rustls::Error::InvalidCertificate(error) => error,
+        _ => CertificateError::BadEncoding,
+    })
+}
+
+/// The CAs of a PEM bundle that have not expired. Go rejects an expired CA even as a trust anchor, which rustls does not check.
+fn valid_cas(bundle: &[u8], now: Duration) -> RootCertStore {
+    let has_expired = |ca: &CertificateDer<'_>| {
+        let parsed = x509_cert::Certificate::from_der(ca);
+        parsed.is_ok_and(|ca| ca.tbs_certificate().validity().not_after.to_unix_duration() < now)
+    };
+    let mut cas = RootCertStore::empty();
+    let all = CertificateDer::pem_slice_iter(bundle).flatten();
+    cas.add_parsable_certificates(all.filter(|ca| !has_expired(ca)));
+    cas
+}
+
+#[cfg(test)]
+mod tests;

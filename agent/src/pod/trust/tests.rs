@@ -1,0 +1,150 @@
+//! Tests with real certificates in a pod's folders.
+
+use rcgen::{
+    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair, date_time_ymd,
+};
+
+use super::*;
+
+type Ca = CertifiedIssuer<'static, KeyPair>;
+
+/// 2030-01-01.
+const NOW: Duration = Duration::from_secs(1_893_456_000);
+
+fn ca_params(name: &str, until: i32) -> CertificateParams {
+    let mut params = CertificateParams::default();
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    params.distinguished_name.push(DnType::CommonName, name);
+    params.not_after = date_time_ymd(until, 1, 1);
+    params
+}
+
+fn ca() -> Ca {
+    CertifiedIssuer::self_signed(ca_params("company", 2040), KeyPair::generate().unwrap()).unwrap()
+}
+
+/// A certificate with only the usage that etcd needs.
+fn leaf(certificate: Certificate, signer: &Ca, until: i32) -> String {
+    let mut params = CertificateParams::default();
+    params.not_after = date_time_ymd(until, 1, 1);
+    params.extended_key_usages = vec![if certificate == Certificate::Agent {
+        ExtendedKeyUsagePurpose::ClientAuth
+    } else {
+        ExtendedKeyUsagePurpose::ServerAuth
+    }];
+    params.signed_by(&KeyPair::generate().unwrap(), signer).unwrap().pem()
+}
+
+struct Pod {
+    dir: tempfile::TempDir,
+    certificates: Certificates,
+}
+
+impl Pod {
+    /// A pod whose etcd has started with certificates of `signer`, and with this bundle.
+    fn started(signer: &Ca, bundle: &str) -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        let certificates = Certificates::of_folder("db.ns.svc", dir.path());
+        let pod = Self { dir, certificates };
+        for certificate in Certificate::MOUNTED {
+            std::fs::create_dir(pod.dir.path().join(certificate.folder())).unwrap();
+            std::fs::write(pod.dir.path().join(loaded_file(certificate)), bundle).unwrap();
+        }
+        pod.issue_all(signer, bundle);
+        pod
+    }
+
+    fn mount(&self, certificate: Certificate, chain: &str, bundle: &str) {
+        std::fs::write(self.certificates.path(certificate, "tls.crt"), chain).unwrap();
+        std::fs::write(self.certificates.path(certificate, "ca.crt"), bundle).unwrap();
+    }
+
+    fn issue_all(&self, signer: &Ca, bundle: &str) {
+        for certificate in Certificate::MOUNTED {
+            self.mount(certificate, &leaf(certificate, signer, 2040), bundle);
+        }
+    }
+
+    fn unusable(&self) -> Option<Unusable> {
+        find_unusable(&self.certificates, Some(self.dir.path()), NOW)
+    }
+
+    fn cause(&self) -> Option<Cause> {
+        self.unusable().map(|unusable| unusable.cause)
+    }
+}
+
+#[test]
+fn a_new_key_of_the_ca_needs_a_restart_once_all_certificates_have_it() {
+    let (old, new) = (ca(), ca());
+    for first in Certificate::MOUNTED {
+        let pod = Pod::started(&old, &old.pem());
+        assert_eq!(pod.cause(), None);
+        pod.mount(first, &leaf(first, &new, 2040), &new.pem());
+        let half_way = pod.unusable().unwrap().to_string();
+        assert!(half_way.contains("one CA must sign all three"), "{half_way}");
+        pod.issue_all(&new, &new.pem());
+        assert_eq!(pod.cause(), Some(Cause::NotLoaded));
+        assert!(pod.unusable().unwrap().to_string().contains("the CA CN=company"));
+        assert_eq!(find_unusable(&pod.certificates, None, NOW), None, "etcd is not running");
+    }
+}
+
+#[test]
+fn a_rotation_in_which_etcd_has_loaded_both_cas_is_no_fault() {
+    let (old, new) = (ca(), ca());
+    let both = old.pem() + &new.pem();
+    let before = Pod::started(&old, &old.pem());
+    before.issue_all(&old, &both);
+    assert_eq!(before.cause(), None);
+    let after = Pod::started(&old, &both);
+    for bundle in [both, new.pem()] {
+        after.issue_all(&new, &bundle);
+        assert_eq!(after.cause(), None);
+    }
+}
+
+#[test]
+fn a_ca_that_keeps_its_key_works_until_the_copy_that_etcd_has_loaded_expires() {
+    let key = KeyPair::generate().unwrap().serialize_pem();
+    let until =
+        |year| CertifiedIssuer::self_signed(ca_params("company", year), KeyPair::from_pem(&key).unwrap()).unwrap();
+    for (loaded_until, cause) in [(2031, None), (2029, Some(Cause::NotLoaded))] {
+        let (loaded, renewed) = (until(loaded_until), until(2040));
+        let pod = Pod::started(&loaded, &loaded.pem());
+        pod.issue_all(&renewed, &renewed.pem());
+        assert_eq!(pod.cause(), cause);
+    }
+}
+
+#[test]
+fn either_an_intermediate_or_its_root_may_be_trusted() {
+    let root = ca();
+    let key = KeyPair::generate().unwrap();
+    let intermediate = CertifiedIssuer::signed_by(ca_params("issuer", 2040), key, &root).unwrap();
+    for bundle in [root.pem(), intermediate.pem()] {
+        let pod = Pod::started(&root, &bundle);
+        for certificate in Certificate::MOUNTED {
+            let chain = leaf(certificate, &intermediate, 2040) + &intermediate.pem();
+            pod.mount(certificate, &chain, &bundle);
+        }
+        assert_eq!(pod.cause(), None);
+    }
+}
+
+#[test]
+fn an_expired_or_missing_certificate_is_not_blamed_on_the_ca() {
+    let ca = ca();
+    for (chain, words) in [
+        (
+            leaf(Certificate::Peer, &ca, 2029),
+            "peer certificate from the CA CN=company has expired",
+        ),
+        ("no PEM".to_owned(), "peer certificate is missing"),
+    ] {
+        let pod = Pod::started(&ca, &ca.pem());
+        pod.mount(Certificate::Peer, &chain, &ca.pem());
+        let message = pod.unusable().unwrap().to_string();
+        assert!(message.contains(words), "{message}");
+    }
+}

@@ -1,0 +1,36 @@
+//! The Warning Events for faults that last. The reporter repeats each for as long as its fault does.
+
+use muster_api::reasons::cure::Installer;
+use muster_membership::{Me, Reason, Time, advice};
+
+use super::state::SeatState;
+use crate::kubernetes::events::SeatEvent;
+use crate::kubernetes::events::log::{authentication_unsettled, certificate_unusable, database_full, members_differ};
+use crate::sidecar::maintenance::Maintenance;
+
+/// The Events for the seat's present faults.
+pub(super) fn of_seat(
+    me: &Me,
+    state: &SeatState,
+    maintenance: &Maintenance,
+    installer: Installer,
+    now: Time,
+) -> Vec<SeatEvent> {
+    let mut events = Vec::new();
+    if let Some(revision) = maintenance.data_differs_at() {
+        events.push(members_differ(me.seat, revision, &advice::replace(me)));
+    }
+    if state.reason == Some(Reason::CertificateUnusable) {
+        events.push(certificate_unusable(me.seat, &state.why));
+    }
+    // The operator puts the others into the cluster's conditions.
+    if installer == Installer::Operator {
+        return events;
+    }
+    if state.reason == Some(Reason::AuthenticationUnsettled) {
+        events.push(authentication_unsettled(me.seat, &state.why));
+    } else if let Some(cause) = maintenance.space.why_still_full(now) {
+        events.push(database_full(me.seat, &cause));
+    }
+    events
+}
