@@ -2,9 +2,12 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::pin::pin;
+use std::process::Stdio;
 use std::{env, fs};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
+use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
 use tokio::process::Command;
 
@@ -12,6 +15,7 @@ use crate::ctx::Ctx;
 use crate::page;
 use crate::scenarios::shared::plugin::Plugin;
 
+pub(super) const CHART_GUIDE: &str = "guides/etcd-chart.md";
 pub(super) const GITOPS: &str = "integrations/gitops.md";
 
 /// The text of a page in `docs/`.
@@ -64,14 +68,36 @@ impl<'a> Shell<'a> {
 
     /// The same, without printing it as a step.
     pub(super) async fn run_quietly(&self, script: &str) -> Result<String> {
+        let output = self.bash(script).output().await?;
+        let (printed, errors) = (String::from_utf8(output.stdout)?, String::from_utf8(output.stderr)?);
+        ensure!(output.status.success(), "{script} failed: {printed}{errors}");
+        Ok(printed)
+    }
+
+    /// Runs a script that must not finish, and stops it with its commands once `reached` has finished.
+    pub(super) async fn interrupt(&self, script: &str, reached: impl Future<Output = Result<()>>) -> Result<()> {
+        self.cx.step(script.lines().next().unwrap_or_default());
+        let mut bash = self.bash(script);
+        bash.process_group(0).stdin(Stdio::null());
+        let child = bash.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+        let group = Pid::from_raw(child.id().context("bash has exited")?.try_into()?).context("no process ID")?;
+        let mut output = pin!(child.wait_with_output());
+        let result = tokio::select! {
+            output = &mut output => bail!("{script} has finished: {output:?}"),
+            result = reached => result,
+        };
+        kill_process_group(group, Signal::TERM)?;
+        output.await?;
+        result
+    }
+
+    fn bash(&self, script: &str) -> Command {
         let mut bash = Command::new("bash");
         bash.args(["-euo", "pipefail", "-c", script]).current_dir(&self.folder);
         bash.env("PATH", &self.path)
             .env("KUBECONFIG", self.folder.join("kubeconfig"))
             .env("FLUX_SYSTEM_NAMESPACE", &self.cx.namespace);
-        let output = bash.kill_on_drop(true).output().await?;
-        let (printed, errors) = (String::from_utf8(output.stdout)?, String::from_utf8(output.stderr)?);
-        ensure!(output.status.success(), "{script} failed: {printed}{errors}");
-        Ok(printed)
+        bash.kill_on_drop(true);
+        bash
     }
 }

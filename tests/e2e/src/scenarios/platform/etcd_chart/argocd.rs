@@ -7,12 +7,10 @@ use super::circumstances::ship_priority_class;
 use super::release::Release;
 use super::under_argocd::{ArgoCd, CHART};
 use crate::ctx::Ctx;
-use crate::scenarios::platform::shell;
+use crate::scenarios::platform::shell::{self, CHART_GUIDE};
 use crate::scenarios::shared::steps;
 use crate::wait::{holds, secs};
 use crate::writer::Writer;
-
-const GUIDE: &str = "guides/etcd-chart.md";
 
 pub(super) async fn handover(cx: &Ctx) -> Result<()> {
     let argocd = ArgoCd::new(cx).await?;
@@ -22,11 +20,11 @@ pub(super) async fn handover(cx: &Ctx) -> Result<()> {
     let first = release.install().await?;
     let writer = Writer::start(&cluster).await?;
 
-    let stop_healing = shell::code(cx, GUIDE, "--self-heal=false")?;
+    let stop_healing = shell::code(cx, CHART_GUIDE, "--self-heal=false")?;
     application.argocd(&stop_healing).await?;
     release.helm("upgrade", "etcd.handOver=true", false).await?;
     steps::ready(&cluster, 3).await?;
-    let save = shell::code(cx, GUIDE, "> etcd.json")?.replace("etcdcluster etcd", "etcdcluster shop-etcd");
+    let save = shell::code(cx, CHART_GUIDE, "> etcd.json")?.replace("etcdcluster etcd", "etcdcluster shop-etcd");
     let saved: Value = serde_json::from_str(&application.shell.run(&format!("{save}\ncat etcd.json")).await?)?;
     application.write(&format!("{CHART}/templates/etcd.yaml"), &saved)?;
     release.helm("upgrade", "etcd.enabled=false", false).await?;

@@ -6,6 +6,7 @@ mod chart_source;
 mod circumstances;
 mod corrections;
 mod flux;
+mod misspelled_class;
 mod other_tools;
 mod outages;
 mod password;
@@ -75,6 +76,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-restore-two-nodes", "the source and the cluster's own store are on different nodes, and then that store is gone", repeated_restores::with_two_stores).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-lone-ephemeral", "the advice for a scale-up with pods that fit nowhere keeps a lone member's data", corrections::lone_ephemeral).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-other-class", "the check's commands move all members to another StorageClass", corrections::other_class).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-misspelled-class", "the guide's move to a misspelled StorageClass stops at a member for which the check accepts the correction", misspelled_class::run).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-forced", "the birth record returns after helm upgrade --force, so a lost volume starts no empty cluster", circumstances::forced).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-scaled", "Helm resizes the cluster twice after kubectl scale, as the guide says", circumstances::scaled).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-mesh", "hooks stay out of a mesh that the members have left", circumstances::mesh).needs(&[Tool::Helm]),
