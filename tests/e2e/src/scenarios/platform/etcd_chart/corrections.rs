@@ -280,7 +280,7 @@ pub(super) async fn follow(release: &Release<'_>, message: &str, values: &str) -
     Ok(())
 }
 
-async fn is_pending(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
+pub(super) async fn is_pending(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
     until("a pod that cannot be scheduled", secs(60), async || {
         let pod = cluster.cx.kubectl.get(&format!("pod/{}", cluster.seat(seat))).await?;
         let status = &pod.context("no pod")?["status"];

@@ -16,6 +16,7 @@ mod repeated_restores;
 mod rollbacks;
 mod self_healing;
 mod snapshots_on_pvc;
+mod stuck_rollouts;
 mod under_argocd;
 mod under_flux;
 
@@ -77,6 +78,10 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-lone-ephemeral", "the advice for a scale-up with pods that fit nowhere keeps a lone member's data", corrections::lone_ephemeral).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-other-class", "the check's commands move all members to another StorageClass", corrections::other_class).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-misspelled-class", "the guide's move to a misspelled StorageClass stops at a member for which the check accepts the correction", misspelled_class::run).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-stuck-checked", "Helm 3's repeated rollback keeps an affinity, and the guide's steps remove it", stuck_rollouts::checked).needs(&[Tool::Helm, Tool::Helm3]).within(720),
+    scenario!(Hard, "chart-stuck-outage", "the same after the log's further commands have cost the quorum", stuck_rollouts::outage).needs(&[Tool::Helm, Tool::Helm3]).within(720),
+    scenario!(Hard, "chart-stuck-flux", "Flux 2.7 keeps a reverted affinity, and the guide's steps remove it", stuck_rollouts::under_flux).needs(&[Tool::Helm, Tool::Flux]).within(900),
+    scenario!(Hard, "chart-stuck-server-side", "Helm 4, with the apply method of the guide's HelmRelease, removes a reverted affinity from a release of Helm 3", stuck_rollouts::server_side).needs(&[Tool::Helm, Tool::Helm3]),
     scenario!(Hard, "chart-forced", "the birth record returns after helm upgrade --force, so a lost volume starts no empty cluster", circumstances::forced).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-scaled", "Helm resizes the cluster twice after kubectl scale, as the guide says", circumstances::scaled).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-mesh", "hooks stay out of a mesh that the members have left", circumstances::mesh).needs(&[Tool::Helm]),

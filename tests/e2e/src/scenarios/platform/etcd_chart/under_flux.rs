@@ -37,6 +37,9 @@ impl<'a> Flux<'a> {
         let mut manifest = shell::manifest(cx, "kind: HelmRelease")?;
         manifest["metadata"] = json!({ "name": "shop" });
         manifest["spec"]["chart"]["spec"]["sourceRef"]["namespace"] = json!(cx.namespace);
+        // The test cluster's controller is that of Flux 2.7, for which the guide says to leave this field out.
+        let upgrade = manifest["spec"]["upgrade"].as_object_mut().context("no upgrade")?;
+        upgrade.remove("serverSideApply");
         let flux = Self {
             cx,
             manifest: RefCell::new(manifest),
