@@ -1,16 +1,17 @@
 //! An EtcdCluster in Git, under Argo CD with the manual's Application and health checks.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::application::Application;
-use super::shell;
+use super::shell::{self, GITOPS};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::judge::{self, Settled};
+use crate::page;
 use crate::scenario::{Scenario, Tool, Variant, scenario};
 use crate::scenarios::shared::steps;
-use crate::wait::secs;
+use crate::wait::{holds, secs};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
@@ -33,6 +34,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "argocd-restore",
         "the guide's steps restore a snapshot over a cluster in Git, even after a commit that came too early",
         restore
+    )
+    .needs(&[Tool::Argocd])
+    .within(600),
+    scenario!(
+        Hard,
+        "argocd-restore-early",
+        "the same without a further commit, so that only the guide's last step starts a sync",
+        restore_early_commit
     )
     .needs(&[Tool::Argocd])
     .within(600),
@@ -89,27 +98,59 @@ async fn wake(cx: &Ctx) -> Result<()> {
 async fn restore(cx: &Ctx) -> Result<()> {
     let application = Application::new(cx, FOLDER).await?;
     let cluster = cx.cluster("etcd");
-    commit_size(&application, &cluster, 3).await?;
-    cluster.put_data("before").await?;
-    steps::back_up(&cluster, "once").await?;
-    cluster.put_data("after").await?;
-
-    let mut manifest = cluster.manifest(3);
-    manifest["spec"]["bootstrap"] = json!({ "restore": { "backupName": "once" } });
-    write(&application, &manifest)?;
-    application.commit().await?;
-    ensure!(application.attempted().await?.is_some(), "bootstrap was accepted");
-
-    application.turn_syncs_off().await?;
-    application.terminate().await?;
-    manifest["spec"]["bootstrap"] = json!({ "restore": steps::latest_of(&cluster) });
-    write(&application, &manifest)?;
-    application.commit().await?;
-    let delete_data = shell::code(cx, "guides/restore.md", "kubectl delete pvc,configmap")?;
-    let delete = format!("kubectl delete etcdcluster NAME && {delete_data}");
-    application.shell.run(&delete.replace("NAME", "etcd")).await?;
-    cx.watch.given_up(cluster.name());
+    commit_too_early(&application, &cluster, &json!({ "backupName": "once" })).await?;
+    commit_restore(&application, &cluster, &steps::latest_of(&cluster)).await?;
+    delete_with_data(&application, &cluster).await?;
     application.turn_syncs_on().await?;
+    is_restored(&application, &cluster).await
+}
+
+async fn restore_early_commit(cx: &Ctx) -> Result<()> {
+    let application = Application::new(cx, FOLDER).await?;
+    let cluster = cx.cluster("etcd");
+    commit_too_early(&application, &cluster, &steps::latest_of(&cluster)).await?;
+    delete_with_data(&application, &cluster).await?;
+    application.turn_syncs_on().await?;
+    holds("the cluster to stay deleted", secs(20), async || {
+        ensure!(cluster.object().await?.is_none(), "Argo CD has synced by itself");
+        Ok(())
+    })
+    .await?;
+    let page = shell::read_page(cx, GITOPS)?;
+    let (_, section) = page.split_once("## Keep a restore in Git").context("no such section")?;
+    let sync = page::code(section, "argocd app sync").context("the steps have no sync")?;
+    application.argocd(sync).await?;
+    is_restored(&application, &cluster).await
+}
+
+/// Backs a new cluster up, and commits a restore while it still exists. Then takes the guide's first step.
+async fn commit_too_early(application: &Application<'_>, cluster: &Cluster<'_>, restore: &Value) -> Result<()> {
+    commit_size(application, cluster, 3).await?;
+    cluster.put_data("before").await?;
+    steps::back_up(cluster, "once").await?;
+    cluster.put_data("after").await?;
+    commit_restore(application, cluster, restore).await?;
+    ensure!(application.attempted().await?.is_some(), "bootstrap was accepted");
+    application.turn_syncs_off().await?;
+    application.terminate().await
+}
+
+async fn commit_restore(application: &Application<'_>, cluster: &Cluster<'_>, restore: &Value) -> Result<()> {
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["bootstrap"] = json!({ "restore": restore });
+    write(application, &manifest)?;
+    application.commit().await
+}
+
+async fn delete_with_data(application: &Application<'_>, cluster: &Cluster<'_>) -> Result<()> {
+    let delete_data = shell::code(cluster.cx, "guides/restore.md", "kubectl delete pvc,configmap")?;
+    let delete = format!("kubectl delete etcdcluster NAME && {delete_data}");
+    application.shell.run(&delete.replace("NAME", cluster.name())).await?;
+    cluster.cx.watch.given_up(cluster.name());
+    Ok(())
+}
+
+async fn is_restored(application: &Application<'_>, cluster: &Cluster<'_>) -> Result<()> {
     application.healthy(secs(240)).await?;
     cluster.check_data("before").await?;
     ensure!(cluster.check_data("after").await.is_err(), "the old data is served");
