@@ -218,7 +218,7 @@ impl std::fmt::Display for ChartCluster {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,
-            "this command needs the operator, but {} is a release of the etcd chart. Use status, events, members, usage, \
+            "this command needs the operator, but {} is a release of the etcd chart. Use status, doctor, events, members, usage, \
              etcdctl, snapshot, defrag, promote-leader, replace or recover, or hand the cluster over: see \
              docs/guides/etcd-chart.md",
             self.0.name_any()

@@ -66,7 +66,7 @@ impl fmt::Display for Unusable {
             Cause::NoCa(verifier) => write!(
                 f,
                 " does not verify against the {} certificate's ca.crt; one CA must sign all three certificates (server, peer and agent), \
-                 which a SelfSigned issuer does not: issue them all again from one valid CA",
+                 so issue them all again if the CA has changed or expired, and do not take them directly from a SelfSigned issuer",
                 verifier.folder()
             ),
             Cause::Faulty(fault) => write!(f, " {fault}; issue it again"),

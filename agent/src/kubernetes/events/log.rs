@@ -25,7 +25,7 @@ pub(crate) struct EventLog {
     /// True if etcd was started from its data and has not been seen to serve since.
     resumes: bool,
     /// When each Event of the last [`REPEAT_AFTER`] was sent.
-    published: BTreeMap<(Reason, Option<MemberId>), Time>,
+    published: BTreeMap<(Reason, Option<MemberId>, Option<String>), Time>,
 }
 
 impl EventLog {
@@ -107,7 +107,9 @@ impl EventLog {
     /// Records the Event. Returns false if one like it was sent recently.
     pub(crate) fn is_new(&mut self, event: &SeatEvent, now: Time) -> bool {
         self.published.retain(|_, at| now.since(*at) < REPEAT_AFTER);
-        let key = (event.reason, event.member);
+        // Certificates are renewed one by one, and the cure changes with the last.
+        let note = (event.reason == Reason::CertificateUnusable).then(|| event.note.clone());
+        let key = (event.reason, event.member, note);
         let new = !self.published.contains_key(&key);
         if new {
             self.published.insert(key, now);

@@ -49,6 +49,8 @@ pub(crate) struct LocalMember {
     pub(crate) peer_wals_upgraded: bool,
     /// Whether an agent that responded cannot derive a token key from the cluster ID.
     pub(crate) peer_lacks_token_keys: bool,
+    /// The message about another seat that cannot be reached because of its certificates.
+    pub(crate) peer_certificate_problem: Option<String>,
     /// The oldest version of another member, among the agents that responded.
     pub(crate) oldest_version: Option<MinorVersion>,
     /// The operator's confirmation request that the local member list is known to be newer than.
@@ -101,6 +103,7 @@ impl LocalMember {
             addresses: None,
             peer_wals_upgraded: false,
             peer_lacks_token_keys: false,
+            peer_certificate_problem: None,
             oldest_version: None,
             confirmed: None,
             hooks: Vec::new(),

@@ -29,6 +29,9 @@ use crate::sidecar::member::voters::settled_since;
 /// How much longer to wait for etcd once its agent has reported that it is starting as a learner.
 const STARTING_TIMEOUT: Duration = Duration::from_millis(10);
 
+/// The start of a message that repeats another seat's problem with its certificates.
+const CANNOT_CONNECT: &str = "this member has no leader, and cannot connect to";
+
 /// Another seat, including what the core does not need to know.
 #[derive(Debug, Default)]
 pub(super) struct OtherSeat {
@@ -45,6 +48,8 @@ pub(super) struct OtherSeat {
     settled: Option<(ClusterId, BTreeSet<MemberId>)>,
     /// The address and the error of each request that failed.
     failures: Vec<(String, String)>,
+    /// Its pod and its agent's message, if its etcd did not respond and its certificates explain that.
+    certificate_problem: Option<String>,
 }
 
 impl Observer {
@@ -68,6 +73,10 @@ impl Observer {
         let url = self.ctx.client_url(address);
         let (status, report) = self.poll_etcd_and_agent(&url, seat, address).await;
         let failures = self.failures(seat, address, status.as_ref().err(), &report);
+        let certificate_problem = match (&status, &report) {
+            (Err(_), Ok(report)) => certificate_problem(report),
+            _ => None,
+        };
         let mut peer = Peer {
             terminating: address.terminating,
             ..Peer::default()
@@ -121,6 +130,7 @@ impl Observer {
             version,
             settled,
             failures,
+            certificate_problem,
         }
     }
 
@@ -183,6 +193,12 @@ impl Observer {
     }
 }
 
+/// Another seat's own problem with its certificates. One that it only repeats does not count, or two seats would keep it alive.
+fn certificate_problem(report: &StatusReport) -> Option<String> {
+    let is_own = report.reason == Reason::CertificateUnusable.name() && !report.why.starts_with(CANNOT_CONNECT);
+    is_own.then(|| format!("{CANNOT_CONNECT} {}, where {}", report.pod, report.why))
+}
+
 /// The revisions that another seat reports. Agents of earlier releases do not report their member's, so etcd's own
 /// counts too. Addresses are reused, so etcd must belong to the cluster that the agent reports.
 fn revisions(report: &StatusReport, etcd: Option<&MemberStatus>) -> impl Iterator<Item = u64> + use<> {
@@ -205,6 +221,7 @@ pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl I
     let mut logs = others.clone().filter_map(|other| other.wal_upgraded).peekable();
     member.peer_wals_upgraded = logs.peek().is_some() && logs.all(|renewed| renewed);
     member.peer_lacks_token_keys = others.clone().any(|other| other.lacks_token_keys);
+    member.peer_certificate_problem = others.clone().find_map(|other| other.certificate_problem.clone());
     member.oldest_version = others.clone().filter_map(|other| other.version).min();
     // A newly promoted member's agent has not watched the voters for long, so it relies on an agent that has.
     let Some(list) = &member.observed.local_list else {

@@ -21,6 +21,7 @@ pub(super) struct Details {
     pub(super) installer: Installer,
     pub(super) finding: Option<Finding>,
     pub(super) certificate_problem: Option<String>,
+    pub(super) peer_certificate_problem: Option<String>,
     pub(super) password_problem: Option<PasswordProblem>,
     /// How much of the database a learner has received.
     pub(super) transfer: Option<String>,
@@ -33,7 +34,13 @@ pub(super) struct Details {
 /// says more than the decision, and the decision.
 pub(super) fn compose(decided: Explanation, details: &Details, me: &Me) -> Explanation {
     let disk_hangs = details.finding == Some(Finding::DiskStalled);
-    if !disk_hangs && let Some(problem) = &details.certificate_problem {
+    // A member that has restarted with a new CA cannot join the others, and neither the network nor a recovery is the cure.
+    let of_peer = if decided.reason == Some(Reason::NoQuorum) {
+        details.peer_certificate_problem.as_ref()
+    } else {
+        None
+    };
+    if !disk_hangs && let Some(problem) = details.certificate_problem.as_ref().or(of_peer) {
         return Explanation {
             reason: Some(Reason::CertificateUnusable),
             message: problem.clone(),
@@ -146,6 +153,19 @@ mod tests {
             };
             assert_eq!(composed(Reason::Serving, "", &details).reason, Some(reason));
         }
+    }
+
+    #[test]
+    fn another_seats_certificate_explains_only_a_missing_leader() {
+        let details = Details {
+            peer_certificate_problem: Some("a new CA".into()),
+            ..Details::default()
+        };
+        let message = |reason| composed(reason, "decided", &details).message;
+        assert_eq!(
+            [Reason::NoQuorum, Reason::Serving].map(message),
+            ["a new CA", "decided"]
+        );
     }
 
     #[test]

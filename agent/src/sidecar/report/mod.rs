@@ -174,6 +174,7 @@ impl Reporter {
             installer: self.ctx.workload.settings().installer,
             finding,
             certificate_problem: maintenance.certificate_problem(),
+            peer_certificate_problem: member.peer_certificate_problem.clone(),
             password_problem: maintenance.password_problem(),
             transfer: self
                 .transfer

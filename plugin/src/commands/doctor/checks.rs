@@ -7,6 +7,7 @@ mod release;
 use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
+use muster_api::Reason;
 use serde::Serialize;
 
 use self::disks::{faulty_disks, slow_disks};
@@ -182,7 +183,7 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let silent = seats.filter_map(|(number, seat)| {
         let name = &seat.name;
         let (sentence, advice) = match (&seat.unanswered, &seat.etcd) {
-            _ if seat.disk_fault.is_some() => return None,
+            _ if seat.disk_fault.is_some() || seat.reason == Reason::CertificateUnusable.name() => return None,
             (Some(why), _) => (
                 format!("etcd in {name} is not responding: {why}"),
                 format!(
