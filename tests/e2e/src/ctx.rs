@@ -12,6 +12,7 @@ use futures::future::LocalBoxFuture;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::ListParams;
+use muster_api::Reason;
 use tokio::process::Command;
 
 use crate::cluster::Cluster;
@@ -48,6 +49,7 @@ pub(crate) struct Ctx {
     last_step: RefCell<String>,
     notes: RefCell<Vec<String>>,
     repairs: RefCell<Vec<Repair>>,
+    caused: RefCell<Vec<Reason>>,
 }
 
 impl Ctx {
@@ -66,6 +68,7 @@ impl Ctx {
             last_step: RefCell::default(),
             notes: RefCell::default(),
             repairs: RefCell::default(),
+            caused: RefCell::default(),
         }
     }
 
@@ -118,6 +121,15 @@ impl Ctx {
     /// The results so far.
     pub(crate) fn notes(&self) -> Vec<String> {
         self.notes.borrow().clone()
+    }
+
+    /// Declares that the scenario causes warnings with this reason, so that they are no [false alarms](crate::false_alarms).
+    pub(crate) fn causes(&self, reason: Reason) {
+        self.caused.borrow_mut().push(reason);
+    }
+
+    pub(crate) fn has_caused(&self, reason: Reason) -> bool {
+        self.caused.borrow().contains(&reason)
     }
 
     /// Runs `testbed fault`.

@@ -7,6 +7,7 @@
 //!            │           └── writer                   a client that verifies its acknowledged writes
 //!            ├── monitoring        a real Prometheus that scrapes the pods
 //!            ├── sampler           invariants, checked several times a second
+//!            ├── false_alarms      warnings about the data or the certificates that no scenario caused
 //!            ├── operator_traffic  packets from the operator to etcd: dropped and counted
 //!            ├── guest             a run from a pod in somebody else's cluster
 //!            └── evidence          the logs and objects of a failed scenario
@@ -25,6 +26,7 @@ mod cli;
 mod cluster;
 mod ctx;
 mod evidence;
+mod false_alarms;
 mod go_client;
 mod guest;
 mod helm;

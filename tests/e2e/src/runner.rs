@@ -9,6 +9,7 @@ use futures::stream;
 
 use crate::ctx::Ctx;
 use crate::evidence;
+use crate::false_alarms;
 use crate::namespace;
 use crate::sampler;
 use crate::scenario::Scenario;
@@ -117,6 +118,7 @@ async fn watched(cx: &Ctx, scenario: &Scenario, at_a_time: usize) -> Vec<String>
             .into_iter()
             .map(|what| format!("invariant: {what}")),
     );
+    problems.extend(false_alarms::find(cx).await);
     if cx.watch.samples() == 0 {
         problems.push("not a single sample was taken".to_owned());
     }

@@ -26,6 +26,7 @@ use tokio::process::Command;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::evidence;
+use crate::false_alarms;
 use crate::judge::Settled;
 use crate::namespace;
 use crate::sampler;
@@ -125,6 +126,7 @@ async fn one(world: &Rc<World>, plan: &Plan, seed: u64) -> Result<bool> {
             .into_iter()
             .map(|what| format!("invariant: {what}")),
     );
+    problems.extend(false_alarms::find(&cx).await);
     if !problems.is_empty() {
         println!("  evidence: {}", evidence::collect(&cx, &problems).await?.display());
     }

@@ -4,6 +4,7 @@ use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt as _;
 
 use anyhow::{Context as _, Result, ensure};
+use muster_api::Reason;
 use tokio::time::sleep;
 
 use crate::cluster::Cluster;
@@ -128,6 +129,7 @@ async fn replaced(cx: &Ctx, etcd_checks: bool) -> Result<()> {
 /// may stop further writes.
 async fn write_and_falsify(cluster: &Cluster<'_>, leader: &str, liar: u32, may_refuse: bool) -> Result<()> {
     let cx = cluster.cx;
+    cx.causes(Reason::MembersDiffer);
     let name = cluster.seat(liar);
     // As a list, because the value has spaces and no shell is involved.
     let put = ["exec", leader, "-c", "etcd", "--", "etcdctl", "put", KEY, WRITTEN];

@@ -1,6 +1,7 @@
 //! During a CA rotation, clocks jump by an hour, which is longer than the certificates are valid.
 
 use anyhow::{Context as _, Result, ensure};
+use muster_api::Reason;
 
 use super::operator_ca::rotate_ca;
 use super::rotation_and_expiry::create_with_short_validity;
@@ -28,6 +29,8 @@ const HOUR: i32 = 3600;
 
 async fn clocks(cx: &Ctx) -> Result<()> {
     let cluster = create_with_short_validity(cx).await?;
+    // A member whose clock is an hour ahead finds its certificates expired.
+    cx.causes(Reason::CertificateUnusable);
     let writer = Writer::start(&cluster).await?;
     let turns: [(&str, &[u32], i32); 3] = [
         ("the operator's clock jumps", &[], HOUR),

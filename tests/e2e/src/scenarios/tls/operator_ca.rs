@@ -1,6 +1,7 @@
 //! Mutual TLS with the operator's own CA: which clients are accepted, CA rotation, and deleted Secrets.
 
 use anyhow::{Context as _, Result, ensure};
+use muster_api::Reason;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde_json::json;
@@ -8,6 +9,7 @@ use serde_json::json;
 use crate::churn::Observation;
 use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
+use crate::false_alarms;
 use crate::scenario::{Scenario, Variant, scenario};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::reissue_certificates;
@@ -143,8 +145,14 @@ async fn authority(cx: &Ctx) -> Result<()> {
     let observation = Observation::start(&cluster, 1).await?;
     cx.step("kubectl annotate: another authority, please");
     rotate_ca(cx, &cluster, "annotate etcdcluster demo etcd.etcd.io/renew-ca=today").await?;
+    let alarms = false_alarms::find(cx).await;
+    ensure!(alarms.is_empty(), "{alarms:?}");
     cx.step("kubectl delete secret demo-ca");
+    // The operator notices that at the next renewal. The new CA then signs just as these short-lived certificates expire.
+    cx.causes(Reason::CertificateUnusable);
     rotate_ca(cx, &cluster, "delete secret demo-ca").await?;
+    let notes = false_alarms::recorded(cx, Reason::CertificateUnusable).await?;
+    ensure!(notes.iter().all(|note| note.contains("has expired")), "{notes:?}");
     let folder = cx.world.bed.root().join("out/tls-authority");
     let unavailable = observation.finish(&cluster, &folder).await?;
     ensure!(unavailable < secs(5), "no client had a success for {unavailable:?}");

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
+use muster_api::Reason;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde_json::json;
@@ -126,6 +127,7 @@ async fn disturb(cluster: &Cluster<'_>) -> Result<()> {
 
 /// Puts the certificates and the CA of the cluster `other` into two Secrets of `demo`. Returns the Secrets' earlier data.
 async fn swap_certificates(cx: &Ctx) -> Result<Vec<(String, String)>> {
+    cx.causes(Reason::CertificateUnusable);
     cx.step("the certificate of another cluster in demo-server-tls and demo-agent-tls");
     let data = async |secret: &str| {
         cx.kubectl
@@ -187,6 +189,7 @@ async fn expired(cx: &Ctx) -> Result<()> {
         let patch = ["patch", "etcdcluster", "demo", "--type=merge", "-p", &patch];
         cx.kubectl.run(&patch).await
     };
+    cx.causes(Reason::CertificateUnusable);
     pause(true).await?;
     until_every("a warning before the end", secs(650), secs(5), async || {
         let object = cluster.object().await?.context("no EtcdCluster")?;
