@@ -4,6 +4,7 @@ mod application;
 mod argocd;
 mod assigned_user_ids;
 mod busy_node;
+mod chart_certificates;
 mod connection_flood;
 mod corrections;
 mod dashboards;
@@ -56,6 +57,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     diagnostics::SCENARIOS,
     helm::SCENARIOS,
     etcd_chart::SCENARIOS,
+    chart_certificates::SCENARIOS,
     network_policy::SCENARIOS,
     plugin::SCENARIOS,
 ];

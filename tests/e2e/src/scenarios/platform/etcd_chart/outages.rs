@@ -49,6 +49,7 @@ async fn commands(release: &Release<'_>, plugin: &Plugin<'_>) -> Result<()> {
         ("status shop-etcd", "Ready, 3 of 3 ready"),
         ("snapshot shop-etcd saved.db", "hash verified"),
         ("usage shop-etcd", "data/"),
+        ("doctor shop-etcd", "no problems found"),
     ] {
         let output = plugin.tell(line).await?;
         ensure!(output.contains(words), "{output}");
@@ -56,7 +57,6 @@ async fn commands(release: &Release<'_>, plugin: &Plugin<'_>) -> Result<()> {
     for (line, words) in [
         ("recover shop-etcd --yes", "has a quorum"),
         ("backup shop-etcd", "needs the operator"),
-        ("doctor shop-etcd", "needs the operator"),
     ] {
         refuses(plugin, line, words).await?;
     }
