@@ -6,6 +6,7 @@ mod continuous_backup;
 mod day;
 mod history;
 mod recovery_times;
+mod revision_check;
 mod rollback_times;
 mod sick_clients;
 mod soak;
@@ -19,6 +20,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     rollback_times::SCENARIOS,
     continuous_backup::SCENARIOS,
     history::SCENARIOS,
+    revision_check::SCENARIOS,
     sick_clients::SCENARIOS,
     day::SCENARIOS,
     soak::SCENARIOS,
