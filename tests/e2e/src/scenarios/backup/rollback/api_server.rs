@@ -31,6 +31,8 @@ pub(super) async fn deleted_namespace(cx: &Ctx) -> Result<()> {
     demo.apply(3).await?;
     let archive = Archive::apply(&demo, secs(1)).await?;
     demo.converged(3, secs(180)).await?;
+    // An archiver that starts after the API server would lack the revision that is awaited below.
+    archive.reports(&json!("True")).await?;
     let url = api_load::serve(&demo).await?;
     let kubectl = async |line: &str| cx.kubectl.run_line(&format!("--server={url} {line}")).await;
     // From here on, only segments have the objects.
