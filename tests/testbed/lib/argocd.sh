@@ -54,6 +54,8 @@ argocd_cli() (
 	run_inside "$program" --server="$ARGOCD_API" --plaintext --config="$STATE/argocd/config" "$@"
 )
 
+argocd_controller_is_ready() (run_inside curl --silent --fail http://127.0.0.1:18382/healthz)
+
 argocd_runs() { runs argocd-redis && runs argocd-repo-server && runs argocd-application-controller && runs argocd-server; }
 
 start_argocd() {
@@ -69,6 +71,8 @@ start_argocd() {
 	# The API server creates the key in argocd-secret, without which the controller does not start.
 	wait_for 60 "Argo CD's API server" argocd_cli app list || { show_log argocd-server && return 1; }
 	ensure argocd-application-controller launch_argocd application-controller "${client[@]}" --metrics-port=18382
+	# The controller misses a change of argocd-cm between reading and watching it, and then ignores updates of our objects' health.
+	wait_for 60 "Argo CD's controller" argocd_controller_is_ready || { show_log argocd-application-controller && return 1; }
 }
 
 argocd() {
