@@ -2,6 +2,7 @@
 
 mod api_server_outage;
 mod api_traffic;
+mod blocked_snapshot;
 mod busy_member;
 mod create;
 mod deleted_together;
@@ -39,6 +40,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     isolated_leader::SCENARIOS,
     sick_member::SCENARIOS,
     busy_member::SCENARIOS,
+    blocked_snapshot::SCENARIOS,
     api_traffic::SCENARIOS,
     stress::SCENARIOS,
     dns::SCENARIOS,

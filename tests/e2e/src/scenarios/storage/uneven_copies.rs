@@ -15,9 +15,10 @@ use crate::helm::Helm;
 use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::backups::{run_schedule, volume};
-use crate::scenarios::shared::many_keys::metric;
+use crate::scenarios::shared::many_keys::{fill, metric};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::volumes::{folder_of, replaced};
+use crate::scenarios::shared::writers;
 use crate::wait::{holds, secs, until};
 use crate::{agent, false_alarms};
 
@@ -46,6 +47,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .every_version()
     .within(600),
+    scenario!(
+        Hard,
+        "uneven-copies-busy",
+        "the same with a database of 1 GB, while each member gets writes",
+        other_data_under_writes
+    )
+    .needs(&[Tool::ClientLoad])
+    .within(900),
     scenario!(
         Hard,
         "chart-copies-differ",
@@ -150,6 +159,25 @@ async fn other_data(cx: &Ctx) -> Result<()> {
     ensure!(!saved.contains("demo-0"), "{saved}");
     plugin.follow(&said, "replace").await?;
     replaced(&cluster, &before, 0).await
+}
+
+async fn other_data_under_writes(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["storage"] = json!({ "size": "8Gi" });
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(3, secs(180)).await?;
+    fill(&cluster, "/live/", 100_000, 10_000).await?;
+    let serves_since = give_seat_0_other_data(cluster).await?;
+    let found = cluster.says("Degraded", "differs from the majority", secs(120));
+    let (said, writes) = writers::during(&cluster, found).await?;
+    let seconds = serves_since.elapsed().as_secs();
+    cx.note(format!("after {seconds} s and {} writes: {said}", writes.len()));
+    ensure!(writes.len() > 100, "too few writes to test anything");
+    let notes = false_alarms::recorded(cx, Reason::MembersDiffer).await?;
+    ensure!(notes.iter().all(|note| note.starts_with("demo-0:")), "{notes:?}");
+    ensure!(said.contains("demo-0"), "{said}");
+    Ok(())
 }
 
 async fn other_data_in_chart(cx: &Ctx) -> Result<()> {
