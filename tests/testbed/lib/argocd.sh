@@ -5,6 +5,7 @@
 ARGOCD_REDIS=127.0.0.1:18379
 ARGOCD_API=127.0.0.1:18380
 ARGOCD_REPO_SERVER=127.0.0.1:18381
+ARGOCD_CONTROLLER=127.0.0.1:18382
 
 argocd_definitions() {
 	open_definition argoproj.io/v1alpha1 Application applications
@@ -54,7 +55,7 @@ argocd_cli() (
 	run_inside "$program" --server="$ARGOCD_API" --plaintext --config="$STATE/argocd/config" "$@"
 )
 
-argocd_controller_is_ready() (run_inside curl --silent --fail http://127.0.0.1:18382/healthz)
+argocd_controller_is_ready() (run_inside curl --silent --fail "http://$ARGOCD_CONTROLLER/healthz")
 
 argocd_runs() { runs argocd-redis && runs argocd-repo-server && runs argocd-application-controller && runs argocd-server; }
 
@@ -70,7 +71,7 @@ start_argocd() {
 		--metrics-address=127.0.0.1 --metrics-port=18383 --insecure --disable-auth
 	# The API server creates the key in argocd-secret, without which the controller does not start.
 	wait_for 60 "Argo CD's API server" argocd_cli app list || { show_log argocd-server && return 1; }
-	ensure argocd-application-controller launch_argocd application-controller "${client[@]}" --metrics-port=18382
+	ensure argocd-application-controller launch_argocd application-controller "${client[@]}" --metrics-port="${ARGOCD_CONTROLLER#*:}"
 	# The controller misses a change of argocd-cm between reading and watching it, and then ignores updates of our objects' health.
 	wait_for 60 "Argo CD's controller" argocd_controller_is_ready || { show_log argocd-application-controller && return 1; }
 }

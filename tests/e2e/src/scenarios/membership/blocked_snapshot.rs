@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::scenarios::shared::many_keys::fill;
+use crate::scenarios::shared::many_keys::fill_past_the_log;
 use crate::wait::secs;
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
@@ -30,8 +30,7 @@ async fn firewall(cx: &Ctx) -> Result<()> {
     cx.fault(&format!("cut {ends} --ports 2380 --one-way")).await?;
     cx.fault(&format!("stop {pod} agent")).await?;
     cx.fault(&format!("stop {pod} etcd")).await?;
-    // Each hundred is one entry, and etcd 3.5 compacts its log only after 10,000.
-    fill(&cluster, "/live/", 1_100_000, 1).await?;
+    fill_past_the_log(&cluster).await?;
     cx.fault(&format!("kill {pod} etcd")).await?;
     cx.fault(&format!("cont {pod} agent")).await?;
 

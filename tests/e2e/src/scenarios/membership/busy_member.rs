@@ -16,7 +16,7 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::go_client::{member_urls, service_url};
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::scenarios::shared::many_keys::{fill, metric};
+use crate::scenarios::shared::many_keys::{fill, fill_past_the_log, metric};
 use crate::scenarios::shared::steady::{Group, Load, Request};
 use crate::scenarios::shared::steps::{cut_off, endpoints_are, etcd_of};
 use crate::wait::{secs, until, until_every};
@@ -263,8 +263,7 @@ async fn snapshot(cx: &Ctx) -> Result<()> {
     let cluster = create(cx, json!({})).await?;
     let ip = cluster.pod(1).await?.ip.context("no address")?;
     let cut = cut_off(&cluster, 1).await?;
-    // Each hundred is one entry, and etcd 3.5 compacts its log only after 10,000.
-    fill(&cluster, "/live/", 1_100_000, 1).await?;
+    fill_past_the_log(&cluster).await?;
     until("the restart of the member that is cut off", secs(60), async || {
         ensure!(sick::restarts(&cluster, 1).await? == 1, "not yet");
         agent::get(&ip, 2381, "/livez").await

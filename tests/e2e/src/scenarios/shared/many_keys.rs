@@ -29,6 +29,12 @@ pub(crate) async fn fill(cluster: &Cluster<'_>, prefix: &str, keys: u32, value_b
         .map(drop)
 }
 
+/// Writes until the leader has compacted its Raft log, so that a member that is away needs a snapshot.
+pub(crate) async fn fill_past_the_log(cluster: &Cluster<'_>) -> Result<()> {
+    // Each hundred is one entry, and etcd 3.5 compacts its log only after 10,000.
+    fill(cluster, "/live/", 1_100_000, 1).await
+}
+
 /// Writes `live` keys that stay, and `spare` for [`free_spare_keys`].
 pub(crate) async fn fill_with_spare(cluster: &Cluster<'_>, live: u32, spare: u32, value_bytes: u32) -> Result<()> {
     fill(cluster, SPARE, spare, value_bytes).await?;
