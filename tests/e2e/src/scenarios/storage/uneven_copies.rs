@@ -66,6 +66,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 ];
 
 const COMMITTED: &str = "etcd_server_proposals_committed_total";
+/// A login is an entry without a revision. Two of them among seat 0's own entries would make all revisions equal.
+const NO_OPS_WITH_LOGINS: u32 = 30;
 
 async fn newest_starts_last(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
@@ -144,7 +146,7 @@ async fn other_data(cx: &Ctx) -> Result<()> {
     manifest["spec"]["auth"] = json!({ "enabled": true });
     cx.kubectl.apply(&manifest).await?;
     let before = cluster.converged(3, secs(180)).await?;
-    let serves_since = give_seat_0_other_data(cluster).await?;
+    let serves_since = give_seat_0_other_data(cluster, NO_OPS_WITH_LOGINS).await?;
     let said = cluster.says("Degraded", "differs from the majority", secs(120)).await?;
     cx.note(format!("after {} s: {said}", serves_since.elapsed().as_secs()));
     holds("only seat 0 to differ", secs(70), async || {
@@ -168,7 +170,7 @@ async fn other_data_under_writes(cx: &Ctx) -> Result<()> {
     cx.kubectl.apply(&manifest).await?;
     cluster.converged(3, secs(180)).await?;
     fill(&cluster, "/live/", 100_000, 10_000).await?;
-    let serves_since = give_seat_0_other_data(cluster).await?;
+    let serves_since = give_seat_0_other_data(cluster, 0).await?;
     let found = cluster.says("Degraded", "differs from the majority", secs(120));
     let (said, writes) = writers::during(&cluster, found).await?;
     let seconds = serves_since.elapsed().as_secs();
@@ -189,7 +191,7 @@ async fn other_data_in_chart(cx: &Ctx) -> Result<()> {
     let helm = Helm::new(cx, "etcd", "deploy/etcd-chart").await?;
     helm.apply("install", &["--set", values]).await?;
     let before = cluster.converged(3, secs(30)).await?;
-    let serves_since = give_seat_0_other_data(cluster).await?;
+    let serves_since = give_seat_0_other_data(cluster, NO_OPS_WITH_LOGINS).await?;
 
     run_schedule(cx, "etcd-snapshotter", "once").await?;
     let log = cx.kubectl.run_line("logs job/once").await?;
@@ -222,7 +224,9 @@ async fn other_data_in_chart(cx: &Ctx) -> Result<()> {
 }
 
 /// Restores copies of which that of seat 0 has other writes in the same term. Returns when that member began to serve.
-async fn give_seat_0_other_data(cluster: Cluster<'_>) -> Result<Instant> {
+///
+/// The other two begin with two entries that take no revision, so seat 0 is two revisions ahead. `no_ops` more widen that gap.
+async fn give_seat_0_other_data(cluster: Cluster<'_>, no_ops: u32) -> Result<Instant> {
     let (cx, copies) = (cluster.cx, Copies::new(cluster)?);
     cx.causes(Reason::MembersDiffer);
     cluster.lead_from(0).await?;
@@ -235,6 +239,10 @@ async fn give_seat_0_other_data(cluster: Cluster<'_>) -> Result<Instant> {
     write(&cluster, 0, 10).await?;
     copies.take(0).await?;
     copies.restore_and_start([1, 2]).await?;
+    let mut client = crate::etcd::connect(&cluster.address(1).await?).await?;
+    for _ in 0..no_ops {
+        client.delete("absent", None).await?;
+    }
     write(&cluster, 1, 30).await?;
     start(&cluster, 0).await?;
     cluster.converged(3, secs(60)).await?;
