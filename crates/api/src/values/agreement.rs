@@ -3,6 +3,7 @@
 //! A linearizable read returns at least the revision of every read that ended before it began. So the revisions of reads that alternate
 //! between two members never decrease, unless one of them has applied other writes. That needs no write and no hash, and a member that lags
 //! only responds later. A write between two reads can hide a small difference, so a comparison takes many reads.
+//! It ends early with a proof: a member that is ahead never returns the revision that the other has just returned.
 
 use std::time::Duration;
 
@@ -14,6 +15,8 @@ const READS: u32 = 120;
 const FEWEST_READS: u32 = 40;
 /// The decreases that show a difference. One could be a single stale read.
 const DECREASES: u32 = 2;
+/// The reads at each member that repeat the revision of the other, and so prove that it is not ahead. One could be a stale read.
+const REPEATS: u32 = 2;
 
 /// The result of a comparison.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,6 +32,8 @@ pub enum Agreement {
 pub struct AlternatingReads {
     reads: u32,
     decreases: u32,
+    /// For each of the two members, the reads that returned the revision of the read before.
+    repeats: [u32; 2],
     last: i64,
     highest: i64,
 }
@@ -38,6 +43,8 @@ impl AlternatingReads {
     pub fn note(&mut self, revision: i64) {
         if revision < self.last {
             self.decreases += 1;
+        } else if revision == self.last && self.reads > 0 {
+            self.repeats[self.reads as usize % 2] += 1;
         }
         self.reads += 1;
         self.last = revision;
@@ -47,7 +54,13 @@ impl AlternatingReads {
     /// Whether another read is needed. A first decrease doubles their number.
     #[must_use]
     pub fn needs_more(&self) -> bool {
-        self.decreases < DECREASES && self.reads < READS * (1 + self.decreases)
+        !self.is_proven() && self.decreases < DECREASES && self.reads < READS * (1 + self.decreases)
+    }
+
+    /// Whether neither member is ahead, so that no write can have hidden a difference.
+    #[must_use]
+    pub fn is_proven(&self) -> bool {
+        self.decreases == 0 && self.repeats.iter().all(|repeats| *repeats >= REPEATS)
     }
 
     /// What the reads so far show, if anything.
@@ -55,7 +68,7 @@ impl AlternatingReads {
     pub fn agreement(&self) -> Option<Agreement> {
         if self.decreases >= DECREASES {
             Some(Agreement::Differs)
-        } else if self.decreases == 0 && self.reads >= FEWEST_READS {
+        } else if self.is_proven() || (self.decreases == 0 && self.reads >= FEWEST_READS) {
             Some(Agreement::Agrees)
         } else {
             None
@@ -102,8 +115,15 @@ mod tests {
 
     #[test]
     fn members_agree_while_the_revisions_do_not_decrease() {
-        assert_eq!(compared(1_000, |_| 7), (Some(Agrees), 120));
-        assert_eq!(compared(1_000, |read| 7 + read / 3), (Some(Agrees), 120));
+        assert_eq!(compared(1_000, |read| 7 + read), (Some(Agrees), 120));
+    }
+
+    #[test]
+    fn equal_revisions_in_both_directions_end_the_comparison_with_a_proof() {
+        assert_eq!(compared(1_000, |_| 7), (Some(Agrees), 5));
+        assert_eq!(compared(1_000, |read| 7 + read / 3), (Some(Agrees), 6));
+        // The second member is one revision ahead, and a write follows each read of it.
+        assert_eq!(compared(1_000, |read| 7 + read / 2 + read % 2), (Some(Agrees), 120));
     }
 
     #[test]
@@ -116,9 +136,9 @@ mod tests {
 
     #[test]
     fn one_stale_read_or_a_few_reads_show_nothing() {
-        assert_eq!(compared(1_000, |read| if read == 9 { 6 } else { 7 }), (None, 240));
-        assert_eq!(compared(39, |_| 7).0, None);
-        assert_eq!(compared(40, |_| 7).0, Some(Agrees));
+        assert_eq!(compared(1_000, |read| if read == 3 { 6 } else { 7 }), (None, 240));
+        assert_eq!(compared(39, |read| 7 + read).0, None);
+        assert_eq!(compared(40, |read| 7 + read).0, Some(Agrees));
     }
 
     #[test]
