@@ -116,9 +116,8 @@ fn with_findings(mut seat: SeatStatus) -> SeatStatus {
         .alarms
         .iter()
         .map(|alarm| format!("etcd has raised its {alarm} alarm."));
-    let differs = seat
-        .differs_at
-        .map(|_| "This member's data differs from the majority's: replace it.".to_owned());
+    let is_unexplained = seat.differs_at.is_some() && seat.reason != Reason::MembersDiffer.name();
+    let differs = is_unexplained.then(|| "This member's data differs from the majority's.".to_owned());
     let findings: Vec<_> = alarms
         .chain(differs)
         .chain([seat.database_message.clone()])

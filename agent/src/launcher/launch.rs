@@ -30,7 +30,7 @@ use super::config::LaunchConfig;
 use super::link::{LinkEvent, keep_connected};
 use super::locking::Locking;
 use super::prepare::Preparations;
-use super::readiness::Readiness;
+use super::readiness::{Readiness, until_serving_unannounced};
 use super::stop::{GracefulStop, KillCause};
 use super::tail::{Kept, Tail};
 use super::{probes, programs, signals};
@@ -154,6 +154,7 @@ struct RunningEtcd {
 
 impl Launch {
     async fn run(&mut self, signals: &mut mpsc::UnboundedReceiver<SignalKind>, mut children: Signal) -> u8 {
+        let mut readiness = self.readiness.subscribe();
         loop {
             let wal_deadline = self.etcd.as_ref().and_then(|etcd| etcd.wal_deadline);
             let stop = self.stop.as_ref().map(|stop| stop.due);
@@ -166,6 +167,11 @@ impl Launch {
                 Some(preparer) = self.preparations.finished() => {
                     self.send(ToAgent::Prepared { preparer });
                     self.collect().await
+                }
+                _ = until_serving_unannounced(&mut readiness) => {
+                    self.readiness.send_modify(Readiness::note_announced);
+                    self.send(ToAgent::Serves {});
+                    None
                 }
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
                     self.tick(Instant::now()).await;
@@ -293,6 +299,7 @@ impl Launch {
                 }
             }
             LinkEvent::Message(FromAgent::Withdraw) => self.readiness.send_modify(Readiness::withdraw),
+            LinkEvent::Message(FromAgent::Admit { plan }) => self.readiness.send_modify(|now| now.admit(plan)),
             LinkEvent::Message(FromAgent::Restart { plan, manner }) => self.restart(plan, manner),
             LinkEvent::Message(FromAgent::Drain { drain }) => self.set_draining(drain),
             LinkEvent::Message(FromAgent::Leaving) => self.leaving = self.etcd.is_some(),
@@ -377,6 +384,7 @@ impl Launch {
         let stderr = child.stderr.take().ok_or_else(|| io::Error::other("no stderr"))?;
         let tail = Tail::tee(stderr, io::stderr())?;
         let (plan, data_dir) = (order.plan, order.data_dir.clone());
+        let unverified = order.unverified.then_some(plan);
         self.is_stopped_on_order = false;
         self.etcd = Some(RunningEtcd {
             pid,
@@ -386,8 +394,10 @@ impl Launch {
             tail,
             closed,
         });
-        self.readiness
-            .send_modify(|readiness| readiness.note_run(Some((pid, data_dir))));
+        self.readiness.send_modify(|readiness| {
+            readiness.note_run(Some((pid, data_dir)));
+            readiness.hold(unverified);
+        });
         self.send(ToAgent::Started { pid: child.id(), plan });
         Ok(())
     }

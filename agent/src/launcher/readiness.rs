@@ -3,7 +3,7 @@
 //! Services route by readiness, so a leaving member must become unready while it still serves its existing clients.
 //! etcd has no such state, so the launcher serves the probe. It reports etcd's own readiness, unless the agent is
 //! draining the pod or etcd is stopping or stopped. The launcher is PID 1 of the container, so the probe works without
-//! the agent.
+//! the agent. After a resumption it waits for the agent to compare the member's data, but only for [`TIME_TO_VERIFY`].
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use muster_api::protocol::names::METRICS_PORT;
 use muster_http::{Answer, StatusCode};
+use muster_membership::timing::TIME_TO_VERIFY;
 use rustix::process::Pid;
 use tokio::net::TcpStream;
 use tokio::sync::{Notify, watch};
@@ -52,6 +53,18 @@ pub(crate) struct Readiness {
     misses: u8,
     /// The time before which no check counts as successful.
     withdrawn_until: Option<Instant>,
+    hold: Option<Hold>,
+}
+
+/// The wait for the agent's verdict about the data from which etcd has resumed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Hold {
+    /// The number of etcd's start order.
+    plan: u64,
+    /// The end of the wait, once etcd serves.
+    until: Option<Instant>,
+    /// Whether the agent was told that etcd serves.
+    is_announced: bool,
 }
 
 impl Readiness {
@@ -60,6 +73,28 @@ impl Readiness {
         self.restarting &= runs.is_none();
         (self.runs, self.ready, self.misses, self.stopping) = (runs, false, 0, false);
         self.withdrawn_until = None;
+        self.hold = None;
+    }
+
+    /// Keeps the etcd of this plan, if there is one, unready until it is admitted.
+    pub(super) fn hold(&mut self, plan: Option<u64>) {
+        self.hold = plan.map(|plan| Hold {
+            plan,
+            until: None,
+            is_announced: false,
+        });
+    }
+
+    /// Ends the hold of this plan's etcd.
+    pub(super) fn admit(&mut self, plan: u64) {
+        self.hold.take_if(|hold| hold.plan == plan);
+    }
+
+    /// Records that the agent was told that etcd serves.
+    pub(super) fn note_announced(&mut self) {
+        if let Some(hold) = &mut self.hold {
+            hold.is_announced = true;
+        }
     }
 
     /// Records that etcd was signaled to shut down.
@@ -81,6 +116,11 @@ impl Readiness {
     /// Records the result of a check.
     fn note_check(&mut self, ready: bool) {
         let is_withdrawn = self.withdrawn_until.is_some_and(|until| Instant::now() < until);
+        if ready {
+            let now = Instant::now();
+            self.hold
+                .take_if(|hold| *hold.until.get_or_insert(now + TIME_TO_VERIFY) <= now);
+        }
         if ready && !is_withdrawn {
             (self.ready, self.misses) = (true, 0);
         } else {
@@ -90,21 +130,28 @@ impl Readiness {
     }
 
     pub(super) fn is_ready(&self) -> bool {
-        self.runs.is_some() && !self.draining && !self.stopping && self.ready
+        self.runs.is_some() && !self.draining && !self.stopping && self.ready && self.hold.is_none()
     }
 
     pub(super) fn answer(&self) -> Answer {
         let why = match self {
             Self { runs: None, .. } => "etcd is not running",
             Self { draining: true, .. } => {
-                "draining: the member is leaving or being defragmented, or the pod is terminating"
+                "draining: the member is leaving, is being defragmented or has other data than the majority, or the pod is terminating"
             }
             Self { stopping: true, .. } => "etcd is shutting down",
             Self { ready: false, .. } => "etcd does not report ready",
+            Self { hold: Some(_), .. } => "the member's data is being compared with the other members'",
             _ => return Answer::text(StatusCode::OK, "ok\n"),
         };
         Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"))
     }
+}
+
+/// Returns once an etcd that is held serves, and the agent has not been told. The agent may be in a long backoff by then.
+pub(super) async fn until_serving_unannounced(readiness: &mut watch::Receiver<Readiness>) {
+    let is_due = |hold: &Hold| hold.until.is_some() && !hold.is_announced;
+    _ = readiness.wait_for(|now| now.hold.as_ref().is_some_and(is_due)).await;
 }
 
 /// Polls etcd's readiness until the future is dropped.
@@ -118,7 +165,7 @@ pub(super) async fn poll(readiness: watch::Sender<Readiness>, probed: &Notify) {
         }
         let was_ready = readiness.borrow().ready;
         record(check_ready(etcd, was_ready, &mut kept), &readiness).await;
-        if readiness.borrow().ready {
+        if readiness.borrow().ready && readiness.borrow().hold.is_none() {
             // Check right after the kubelet's probe, which wakes this process every second anyway. The next probe gets
             // the result.
             let asked = Instant::now();
@@ -250,6 +297,28 @@ mod tests {
         }
         record(check_of(1, true), &readiness).await;
         assert!(is_ready(&readiness.borrow()));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_resumed_etcd_is_ready_once_it_is_admitted() {
+        let readiness = running();
+        readiness.send_modify(|now| now.hold(Some(7)));
+        record(check_of(0, true), &readiness).await;
+        until_serving_unannounced(&mut readiness.subscribe()).await;
+        readiness.send_modify(|now| now.admit(6));
+        assert!(!is_ready(&readiness.borrow()), "that verdict is about an earlier etcd");
+        readiness.send_modify(|now| now.admit(7));
+        assert!(is_ready(&readiness.borrow()));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn without_a_verdict_it_is_ready_five_seconds_after_it_serves() {
+        let readiness = running();
+        readiness.send_modify(|now| now.hold(Some(7)));
+        for (seconds, serves, ready) in [(60, false, false), (0, true, false), (3, true, false), (2, true, true)] {
+            record(check_of(seconds, serves), &readiness).await;
+            assert_eq!(is_ready(&readiness.borrow()), ready, "{seconds}");
+        }
     }
 
     #[test]

@@ -60,6 +60,7 @@ impl Agent {
         wording::set_installer(self.ctx.workload.settings().installer);
         self.observer.observe(&mut self.member, needs).await;
         self.member.observed.disk_hangs = self.sickness.disk_hangs();
+        self.maintenance.check_data(&mut self.member);
     }
 
     /// Asks the membership core. Returns the decision and its time.
@@ -96,7 +97,10 @@ impl Agent {
     /// Carries out the decision that was made at `now`.
     pub(super) async fn act(&mut self, decision: &Decision, now: Time) {
         let (executor, member) = (&mut self.executor, &mut self.member);
-        executor.update_readiness(member, decision, now);
+        // An earlier agent may have drained the pod because of a difference, which this one has yet to find.
+        if decision.drains || !self.maintenance.data_check.is_unverified() {
+            executor.update_readiness(member, decision, now);
+        }
         executor.await_snapshot(member, decision, &self.reporter).await;
         executor
             .execute(member, decision, &mut self.reporter, &mut self.metrics, now)
@@ -104,15 +108,16 @@ impl Agent {
         executor.reload_ca_bundle(member).await;
     }
 
-    /// The time until the next iteration: as the core asks, or until the pod's drain completes if that is sooner.
+    /// The time until the next iteration: as the core asks, or until the pod's drain completes or a comparison is due.
     pub(super) fn interval(&self, decision: &Decision, now: Time) -> Duration {
         let drained = self
             .member
             .drain
             .done_at()
             .filter(|done| decision.drains && *done > now);
+        let events = [drained, self.maintenance.data_check.next_due(now)];
         self.ctx
-            .until(drained.map_or(decision.next_check, |done| done.min(decision.next_check)))
+            .until(events.into_iter().flatten().fold(decision.next_check, Time::min))
     }
 
     /// Starts the defragmentation that the kubectl plugin has requested.

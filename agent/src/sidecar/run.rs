@@ -72,6 +72,7 @@ async fn start(config: Config) -> anyhow::Result<(Agent, WakeUps)> {
         launcher: ctx.launcher.watch(),
         hint: hint.clone(),
         snapshot: Arc::default(),
+        compared: Arc::default(),
         socket,
     };
     count_requests(&mut registry, &api_requests, &ctx.etcd);
@@ -82,7 +83,7 @@ async fn start(config: Config) -> anyhow::Result<(Agent, WakeUps)> {
         &publisher,
     )
     .await?;
-    let maintenance = Maintenance::start(&ctx, &publisher, &events)?;
+    let maintenance = Maintenance::start(&ctx, &publisher, &events, wake_ups.compared.clone())?;
     let sickness = Sickness::start(&ctx, events.clone(), metrics.sick_restarts.clone());
     let reporter = Reporter::start(ctx.clone(), publisher, events, report_sender, sickness.outcome());
     let agent = Agent::new(
@@ -111,6 +112,7 @@ struct WakeUps {
     launcher: watch::Receiver<LauncherState>,
     hint: watch::Receiver<Option<Workload>>,
     snapshot: Arc<Notify>,
+    compared: Arc<Notify>,
     socket: AgentSocket,
 }
 
@@ -122,6 +124,7 @@ impl WakeUps {
             Ok(()) = self.launcher.changed() => {}
             Ok(()) = self.hint.changed() => {}
             () = self.snapshot.notified() => {}
+            () = self.compared.notified() => {}
             Some(hook) = self.socket.leaves.recv() => agent.add_hook(hook).await,
             Some(request) = self.socket.defrag_requests.recv() => agent.defragment(request),
         }

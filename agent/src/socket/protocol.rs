@@ -139,6 +139,8 @@ pub(crate) enum ToAgent {
         /// The plan that etcd was started with.
         plan: u64,
     },
+    /// etcd has begun to serve, and its pod waits for [`FromAgent::Admit`].
+    Serves {},
     /// etcd exited, or could not be started.
     Exited(Exit),
     /// The hook's leave request, which is the only message that it sends.
@@ -166,6 +168,9 @@ pub(crate) struct StartOrder {
     /// The addresses at which the launcher turns etcd's clients away until the drain ends. etcd needs `--socket-reuse-port`.
     #[serde(default)]
     pub(crate) closed: Vec<SocketAddr>,
+    /// If set, the pod turns ready only with [`FromAgent::Admit`], or some seconds after etcd serves.
+    #[serde(default)]
+    pub(crate) unverified: bool,
 }
 
 #[cfg(test)]
@@ -180,6 +185,7 @@ impl StartOrder {
             learner_places: 1,
             restore: None,
             closed: Vec::new(),
+            unverified: false,
         }
     }
 }
@@ -246,6 +252,8 @@ pub(crate) enum FromAgent {
     End,
     /// Fail the readiness probe for some seconds, and then until etcd reports ready.
     Withdraw,
+    /// The data of this plan's etcd was compared with the other members', so its pod may be ready.
+    Admit { plan: u64 },
     /// Stop the etcd of this plan, and then request a plan.
     Restart { plan: u64, manner: StopManner },
     /// Start or stop failing the readiness probe.

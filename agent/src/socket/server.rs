@@ -168,6 +168,11 @@ impl LauncherHandle {
         self.shared.send(FromAgent::Withdraw)
     }
 
+    /// Lets the pod turn ready with the etcd of this plan.
+    pub(crate) fn send_admit(&self, plan: u64) -> Result<(), NotConnected> {
+        self.shared.send(FromAgent::Admit { plan })
+    }
+
     /// Stops the etcd of this plan. The launcher then requests a plan.
     pub(crate) fn send_restart(&self, plan: u64, manner: StopManner) -> Result<(), NotConnected> {
         self.shared.send(FromAgent::Restart { plan, manner })
@@ -324,7 +329,8 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
             state.exits += 1;
         }
         ToAgent::Prepared { preparer } => state.preparer = Some(preparer),
-        ToAgent::Leave {} | ToAgent::Defragment {} => {}
+        // Every message wakes the loop, which is all that `Serves` is for.
+        ToAgent::Serves {} | ToAgent::Leave {} | ToAgent::Defragment {} => {}
     }
 }
 

@@ -276,10 +276,10 @@ pub(super) struct Archived {
 }
 
 impl Archived {
-    /// True for a complete copy of a member's data: the member was removed, etcd could not open the data, or a new
-    /// cluster replaced the old one. Other archives are leftovers of a start.
+    /// True for a complete copy of a member's data: the member was removed, etcd could not open the data, it differed from the
+    /// majority's, or a new cluster replaced the old one. Other archives are leftovers of a start.
     fn is_copy(&self) -> bool {
-        let whole = ["-removed", "-corrupt", "-recovered", "-superseded"];
+        let whole = ["-removed", "-corrupt", "-differs", "-recovered", "-superseded"];
         whole.iter().any(|reason| self.name.ends_with(reason)) || self.is_rolled_back()
     }
 

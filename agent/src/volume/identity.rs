@@ -70,7 +70,7 @@ pub(crate) struct VolumeIdentity {
     /// The image and flags with which etcd last served.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_good: Option<LastGood>,
-    /// True if data that etcd could not open was archived on this volume. That is done only once.
+    /// True if data that etcd could not open, or that differed from the majority's, was archived on this volume. That is done only once.
     #[serde(default)]
     pub(crate) discarded_corrupt: bool,
     /// True if the data is from another cluster. Only its database may be used, to bootstrap this cluster.

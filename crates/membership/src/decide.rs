@@ -2,12 +2,12 @@
 
 use muster_reasons::Reason;
 
-use crate::backoff;
 use crate::recovery::rollback;
 use crate::running::{self, defragmentation, leave, refused_removals, replacement};
 use crate::starting::{self, bootstrap_claim, failed_starts};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONNECT};
 use crate::types::{Action, Decision, Defragmentation, Draft, Launcher, Memory, Need, Observed, Phase, Time};
+use crate::{backoff, other_data};
 
 /// Decides what this seat's agent does next.
 ///
@@ -71,6 +71,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     refused_removals::replace_leader(&mut draft, observed, &mut memory, now);
     leave::forget_ended_drain(&draft, &mut memory);
     defragmentation::forget_interrupted_turn(&draft, observed, &mut memory);
+    other_data::beside(&mut draft, observed, &mut memory, now);
     draft.decision(memory, now)
 }
 

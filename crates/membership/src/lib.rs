@@ -41,6 +41,7 @@
 //!           │                                  └─ outage                    there is no leader
 //!           └─ recovery/  a new cluster replaces the old one: after quorum loss, or in a rollback
 //!   quorum, transferee, rejoin, backoff, advice, timing    shared by these
+//!   other_data    a voter whose data differs from the majority's, according to a `comparison`
 //!   busy          whether an etcd that does not serve makes progress
 //!   sickness/     the restart of a member that cannot serve beside a quorum, which the agent asks for apart from `decide`
 //!   leader_change the raft messages of an assisted leader change, which the agent asks for step by step
@@ -62,6 +63,7 @@
 //! 3. **Quorum.** A seat always joins as a learner. A voter is removed, or a learner promoted, only if the live voters
 //!    are a quorum of the resulting configuration ([`quorum`]).
 //! 4. **A healthy member of a wanted seat is never removed** ([`quorum`], `running::leave`, `running::housekeeping`).
+//!    One with [`other_data`] sets that aside only while a majority that agrees serves without it.
 //! 5. **A live voter of a wanted seat remains** after every removal ([`quorum`]).
 //! 6. **Uncertainty never acts.** A failed or stale read justifies no change. An unresponsive voter of a wanted seat is
 //!    removed only if a replacement order names it (`running::replacement`).
@@ -73,8 +75,10 @@
 pub mod advice;
 mod backoff;
 pub mod busy;
+pub mod comparison;
 mod decide;
 pub mod leader_change;
+pub mod other_data;
 pub mod quorum;
 mod recovery;
 mod rejoin;

@@ -1,10 +1,11 @@
 //! Chooses the target of a planned leadership transfer, for the core, the agent's maintenance tasks and the plugin.
 //!
-//! A slow disk is avoided, but never prevents a transfer: a slow leader is better than an election.
+//! A slow disk is avoided, but never prevents a transfer: a slow leader is better than an election. A member that a majority
+//! has outvoted is no candidate, because its snapshots would overwrite the right data.
 
 use std::cmp::Reverse;
 
-use crate::types::{MemberId, Seat};
+use crate::types::{EtcdStatus, Identity, MemberId, MemberList, Observed, Seat, Time};
 
 /// The number of entries by which a caught-up member may appear to lag, because the members are not read at the same
 /// instant.
@@ -32,6 +33,34 @@ impl Transferee {
     pub fn has_caught_up(&self, furthest: u64) -> bool {
         self.follows && furthest.saturating_sub(self.applied) <= MOST_LAG
     }
+}
+
+/// The live voters of the eligible seats to which the local member, whose Status is `own`, could transfer leadership.
+pub(crate) fn candidates(
+    observed: &Observed,
+    own: &EtcdStatus,
+    list: &MemberList,
+    now: Time,
+    is_eligible: impl Fn(Seat) -> bool,
+) -> Vec<Transferee> {
+    let Identity { member: me, cluster } = own.identity;
+    let others = list.voters().filter(|(id, _)| **id != me && list.cluster == cluster);
+    let candidates = others.filter_map(|(id, member)| {
+        let seat = member.seat?;
+        let status = observed.status_of(Identity { member: *id, cluster }, now)?;
+        if status.learner || !is_eligible(seat) || observed.is_outvoted(seat, now) {
+            return None;
+        }
+        let report = observed.report_of(seat, now);
+        Some(Transferee {
+            id: *id,
+            follows: status.leader == Some(me),
+            applied: status.applied,
+            uptime_seconds: report.and_then(|report| report.uptime_seconds),
+            slow_disk: report.is_some_and(|report| report.slow_disk),
+        })
+    });
+    candidates.collect()
 }
 
 /// Chooses the youngest pod among the candidates that have caught up: when nodes are drained in turn, that pod has

@@ -174,7 +174,7 @@ reasons! {
     MemberProbablyLost: Condition OperatorEvent, NeedsUser, "A member's node is probably gone for good; the message has the command that replaces the member.";
     MemberRemoved: Seat AgentEvent, Neutral, "A member was removed from the cluster.";
     MemberReplaced: AgentEvent, Neutral, "A member that lost its volume was removed so that its seat can rejoin.";
-    MembersDiffer: AgentEvent Condition OperatorEvent Backup, Neutral, "Two members have different data: their hashes or their revisions differ.";
+    MembersDiffer: Seat AgentEvent Condition OperatorEvent Backup, Neutral, "Two members have different data: their hashes or their revisions differ.";
     MembersNotReady: Condition OperatorEvent, Consequence, "Some members that should be serving are not ready.";
     MembersReady: Condition OperatorEvent, Neutral, "All wanted members are voting and ready.";
     MembersShareNode: Condition OperatorEvent, Neutral, "Several members run on the same node and would fail together.";

@@ -211,7 +211,7 @@ pub(crate) fn successor(shown: &ClusterDetail) -> Option<String> {
     let answers = || shown.seats.iter().filter_map(|seat| Some((seat, seat.etcd.as_ref()?)));
     let (_, leader) = answers().find(|(_, figures)| figures.leads())?;
     let voters = answers().filter(|(_, figures)| !figures.learner && figures.member_id != leader.member_id);
-    let voters = voters.filter(|(seat, _)| shown.is_sound(&seat.name) != Some(false));
+    let voters = voters.filter(|(seat, _)| shown.is_sound(&seat.name) != Some(false) && !seat.differs);
     // The members are read through the API server, too far apart in time for their indexes to show a small lag.
     let furthest = answers().map(|(_, figures)| figures.raft_applied_index).max()?;
     let candidates = voters.map(|(seat, figures)| Transferee {

@@ -71,6 +71,10 @@ pub(crate) async fn hand_on(kubernetes: &ApiAccess, look: &ClusterLook, to: &str
         "{to} cannot become the leader: {}",
         target.why
     );
+    ensure!(
+        !target.differs,
+        "{to} cannot become the leader because its data differs from the other members', and would replace theirs"
+    );
     let unanswered = target.unanswered.as_deref().unwrap_or("etcd is not running");
     let figures = target.etcd.as_ref();
     let figures =

@@ -50,6 +50,9 @@ pub(crate) struct SeatLine {
     /// The fault of the disk, if the agent of the present pod has reported one.
     #[serde(skip)]
     pub(crate) disk_fault: Option<Reason>,
+    /// Whether its agent reports that the member's data is not that of a majority.
+    #[serde(skip)]
+    pub(crate) differs: bool,
     /// Whether the pod is ready, and its member has a quorum.
     #[serde(skip)]
     pub(crate) serves: bool,
@@ -208,6 +211,7 @@ fn line(
         told_at: None,
         lag: etcd.map(|figures| newest.saturating_sub(figures.raft_applied_index)),
         slow_fsync_milliseconds: reported.and_then(|reported| reported.slow_fsync_milliseconds),
+        differs: reported.is_some_and(|reported| reported.differs_at.is_some()),
         disk_fault: pod.zip(reported).and_then(|(pod, reported)| disk_fault(pod, reported)),
         serves: pod.is_some_and(is_ready) && etcd.map_or(reports_quorum, |figures| figures.leader != HexId(0)),
         pvc: None,

@@ -1,6 +1,7 @@
 //! Decides which changes become Events. There are none in steady state, and repeats are rate-limited.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::Duration;
 
 use muster_api::Reason;
@@ -206,14 +207,25 @@ pub(crate) fn authentication_unsettled(seat: Seat, why: &str) -> SeatEvent {
     }
 }
 
-/// The Event for a member whose data differs from the majority's at `revision`. `replacement` is the advice to replace it.
-pub(crate) fn members_differ(seat: Seat, revision: i64, replacement: &str) -> SeatEvent {
+/// The Event for a member whose data is not that of a majority.
+pub(crate) fn members_differ(seat: Seat, note: String) -> SeatEvent {
     SeatEvent {
         warning: true,
         reason: Reason::MembersDiffer,
+        note,
+        seat,
+        member: None,
+    }
+}
+
+/// The Event for such a member's data, which is now in `directory`.
+pub(crate) fn other_data_set_aside(seat: Seat, why: &str, directory: &Path) -> SeatEvent {
+    SeatEvent {
+        warning: true,
+        reason: Reason::DataSetAside,
         note: format!(
-            "its data differs from the majority's at revision {revision}, so its clients get other results; if most members report \
-             this, restore a snapshot; otherwise, to discard the writes that only it has, {replacement}"
+            "{why}; the old data, with the writes that only it had, is in {}",
+            directory.display()
         ),
         seat,
         member: None,

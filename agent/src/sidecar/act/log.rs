@@ -92,6 +92,7 @@ fn describe(action: &Action) -> (&'static str, Verb, &'static str) {
         Action::RestartLearner => ("RestartLearner", ("restart", "restarted"), "the learner"),
         Action::Promote { .. } => ("Promote", ("promote", "promoted"), "MEMBER to a voter"),
         Action::RestartWithoutClients => ("RestartWithoutClients", TELL, "etcd to restart without clients"),
+        Action::StopToRejoin => ("StopToRejoin", TELL, "etcd to stop, because its data differs from the majority's"),
         Action::End => ("End", TELL, "etcd to finish its requests and stop"),
         Action::Remove { .. } => ("Remove", ("remove", "removed"), "MEMBER from the cluster"),
         Action::MoveLeader { .. } | Action::ReplaceLeader { .. } => ("MoveLeader", ("transfer", "transferred"), "leadership to MEMBER"),

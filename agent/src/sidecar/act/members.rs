@@ -14,6 +14,7 @@ use crate::net::secure_get::secure_get;
 use crate::sidecar::leadership::Transfer;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;
+use crate::socket::protocol::StopManner;
 use crate::socket::server::LauncherPhase;
 use crate::volume::JoinRecord;
 
@@ -120,6 +121,14 @@ impl Executor {
         self.is_stopping_etcd = true;
         self.exits_within(EXIT_TIMEOUT).await;
         Ok(())
+    }
+
+    /// Stops the local etcd. The launcher then asks for a plan, so the core can archive the data or start etcd again.
+    pub(super) fn stop_to_rejoin(&self) -> anyhow::Result<()> {
+        let LauncherPhase::Running { plan, .. } = self.ctx.launcher.state().phase else {
+            anyhow::bail!("etcd is not running");
+        };
+        Ok(self.ctx.launcher.send_restart(plan, StopManner::AfterRequests)?)
     }
 
     /// Waits for the local etcd to exit, and returns whether it did.

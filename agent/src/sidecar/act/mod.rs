@@ -19,7 +19,7 @@ use muster_api::HexId;
 use muster_api::protocol::birth::Claim;
 use muster_api::values::flags::limits::QUOTA;
 use muster_membership::timing::FRESHNESS;
-use muster_membership::{Action, ClusterId, Decision, Reading, Time};
+use muster_membership::{Action, ArchiveReason, ClusterId, Decision, Reading, Time};
 use tokio::sync::Notify;
 
 use self::learner_slots::StartedSlots;
@@ -39,7 +39,7 @@ use super::observe::refusal;
 use super::report::Reporter;
 use super::rollback::act::roll_back;
 use crate::kubernetes::LeaderView;
-use crate::kubernetes::events::log::event_of_step;
+use crate::kubernetes::events::log::{event_of_step, other_data_set_aside};
 use crate::volume::{FoundingClaim, database, uuid_v4};
 
 /// Executes the core's actions, and keeps the identity file up to date.
@@ -159,6 +159,7 @@ impl Executor {
                 Ok(())
             }
             Action::RestartWithoutClients => self.restart_without_clients(),
+            Action::StopToRejoin => self.stop_to_rejoin(),
             Action::End => self.stop_etcd(member).await,
             Action::Remove { member: id } => self.remove(member, *id).await,
             Action::MoveLeader { to } => self.move_leader(member, *to).await,
@@ -168,7 +169,13 @@ impl Executor {
             }
             Action::Tombstone => note_tombstone(member),
             Action::NoteWal => member.update_volume(|id| id.wal_seen = true),
-            Action::Archive(reason) => archive(member, *reason, why),
+            Action::Archive(reason) => {
+                let directory = archive(member, *reason, why)?;
+                if let (ArchiveReason::Differs, Some(directory)) = (reason, directory) {
+                    reporter.send(other_data_set_aside(self.ctx.seat, why, &directory));
+                }
+                Ok(())
+            }
             Action::PruneArchives => prune_archives(member),
             Action::ReleaseHook { left } => {
                 for hook in member.hooks.drain(..) {

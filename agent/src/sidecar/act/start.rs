@@ -94,6 +94,7 @@ impl Executor {
             learner_places,
             restore,
             closed: Vec::new(),
+            unverified: *plan == StartPlan::Resume && !opened(&mut member.volume)?.identity().learner,
         };
         self.close_ports_if_due(&mut order);
         Ok(self.ctx.launcher.send_start(order)?)

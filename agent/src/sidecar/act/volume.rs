@@ -1,5 +1,7 @@
 //! Writes to the volume: updates of the identity file, and creating and deleting archives.
 
+use std::path::PathBuf;
+
 use muster_api::HexId;
 use muster_membership::{ArchiveReason, Time};
 
@@ -9,7 +11,7 @@ use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::archive::archive_with;
 use crate::sidecar::member::opened;
 use crate::volume::archive::LEARNER;
-use crate::volume::{MinFree, Tombstone};
+use crate::volume::{MinFree, Tombstone, Volume};
 
 /// The number of archives to keep, unless the disk is nearly full.
 const KEEP: usize = 1;
@@ -103,8 +105,8 @@ pub(super) fn note_tombstone(member: &mut LocalMember) -> anyhow::Result<()> {
     })
 }
 
-/// Archives the volume's data.
-pub(super) fn archive(member: &mut LocalMember, reason: ArchiveReason, why: &str) -> anyhow::Result<()> {
+/// Archives the volume's data, and returns the archive's directory if there was any.
+pub(super) fn archive(member: &mut LocalMember, reason: ArchiveReason, why: &str) -> anyhow::Result<Option<PathBuf>> {
     let volume = opened(&mut member.volume)?;
     let never_voted = reason == ArchiveReason::Removed && volume.identity().learner;
     let name = if never_voted {
@@ -112,10 +114,8 @@ pub(super) fn archive(member: &mut LocalMember, reason: ArchiveReason, why: &str
     } else {
         reason.to_string()
     };
-    let corrupt = reason == ArchiveReason::Corrupt;
-    archive_with(member, name, why, corrupt, |volume, archiving| {
-        volume.archive(archiving).map(drop)
-    })
+    let corrupt = matches!(reason, ArchiveReason::Corrupt | ArchiveReason::Differs);
+    archive_with(member, name, why, corrupt, Volume::archive)
 }
 
 /// Archives the volume's data, and keeps its database for the cluster that this volume has claimed to bootstrap.

@@ -23,7 +23,7 @@ const LOCAL_TIMEOUT: Duration = Duration::from_secs(5);
 /// The timeout for each request to another pod.
 const PEER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Another voter that serves reads, and is not known to be stopping or leaving.
+/// Another voter that serves reads, and is not known to be stopping, leaving or outvoted.
 #[derive(Debug, Clone)]
 pub(super) struct Follower {
     /// The pod's name.
@@ -98,8 +98,9 @@ impl Followers {
             report_of(&self.ctx.config, &listed.url, identity)
         );
         let (status, report) = (reads.and(status).ok()?.status, report.ok());
-        let stops = |report: &StatusReport| report.terminating || report.phase == SeatPhase::Leaving;
-        if status.identity != identity || report.as_ref().is_some_and(stops) {
+        let is_unfit =
+            |report: &StatusReport| report.terminating || report.outvoted || report.phase == SeatPhase::Leaving;
+        if status.identity != identity || report.as_ref().is_some_and(is_unfit) {
             return None;
         }
         let (uptime_seconds, disk) = report.map_or((None, None), |report| (report.uptime_seconds, report.disk));

@@ -2,7 +2,8 @@
 //! wrong values.
 //!
 //! At each compaction etcd hashes everything that it keeps. Each agent fetches that hash from its own member, and compares
-//! it with the hashes that the other agents report. For a large database, it [waits for the next compaction](super::superseded).
+//! it with the hashes that the other agents report. A mismatch starts a [`data_check`](super::data_check).
+//! For a large database, it [waits for the next compaction](super::superseded).
 //!
 //! etcd has its own check (`CompactHashCheck`), but with that, one faulty member makes every member refuse every
 //! request.
@@ -35,7 +36,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of hashes to keep, because other agents may not have fetched the newest one yet.
 const KEPT: usize = 3;
 /// The bytes in use up to which no client notices if etcd has to compute a hash.
-const QUICK_TO_HASH: u64 = 32 << 20;
+pub(super) const QUICK_TO_HASH: u64 = 32 << 20;
 
 /// The local member's hashes, and the result of their comparison.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -44,8 +45,6 @@ struct HashCheckResult {
     hashes: Vec<DataHash>,
     /// The revision at which the data differs from that of the majority.
     differs_at: Option<i64>,
-    /// The revision of the last comparison, if the data was that of the majority.
-    agrees_at: Option<i64>,
 }
 
 /// Compares the local member's data hashes with those of the other voters.
@@ -82,11 +81,6 @@ impl HashCheck {
     /// The revision at which the local data differs from that of the majority, if it does.
     pub(super) fn differs_at(&self) -> Option<i64> {
         self.result.borrow().differs_at
-    }
-
-    /// The revision at which the local data was last compared, if it was that of the majority.
-    pub(super) fn agrees_at(&self) -> Option<i64> {
-        self.result.borrow().agrees_at
     }
 }
 
@@ -183,13 +177,7 @@ impl HashCheckWorker {
         };
         self.judged = Some(verdict.revision);
         let differs_at = verdict.differs.then_some(verdict.revision);
-        if let Some(revision) = differs_at.filter(|_| self.data.borrow().differs_at != differs_at) {
-            tracing::error!("this member's data differs from the majority's at revision {revision}");
-        }
-        self.data.send_modify(|data| {
-            data.differs_at = differs_at;
-            data.agrees_at = (!verdict.differs).then_some(verdict.revision);
-        });
+        self.data.send_modify(|data| data.differs_at = differs_at);
         Ok(())
     }
 
@@ -211,6 +199,13 @@ fn hashed(before: LastCompaction, now: LastCompaction) -> Option<i64> {
     before.revision.filter(|_| is_ready)
 }
 
+/// The hash among `theirs` that covers the same revisions as `own`.
+pub(super) fn same_compaction<'a>(own: &DataHash, theirs: &'a [DataHash]) -> Option<&'a DataHash> {
+    theirs
+        .iter()
+        .find(|other| (other.revision, other.since) == (own.revision, own.since))
+}
+
 /// The result of a comparison.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Verdict {
@@ -224,8 +219,7 @@ struct Verdict {
 fn judge(mine: &[DataHash], others: &[Vec<DataHash>], voters: usize, judged: Option<i64>) -> Option<Verdict> {
     let mut recent = mine.iter().rev().take_while(|own| Some(own.revision) >= judged);
     recent.find_map(|own| {
-        let is_like = |other: &&DataHash| (other.revision, other.since) == (own.revision, own.since);
-        let theirs = others.iter().filter_map(|hashes| hashes.iter().find(is_like));
+        let theirs = others.iter().filter_map(|hashes| same_compaction(own, hashes));
         let compare = |other: &DataHash| {
             if other.hash == own.hash {
                 Agreement::Agrees

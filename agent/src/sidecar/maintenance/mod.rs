@@ -6,6 +6,7 @@
 mod applied_index;
 mod auth;
 mod certificate_check;
+mod data_check;
 mod downgrade;
 mod failover;
 mod followers;
@@ -14,7 +15,6 @@ mod hash_check;
 mod next_password;
 mod password;
 mod reach;
-mod revision_check;
 mod slow_disk;
 mod space;
 mod superseded;
@@ -26,10 +26,12 @@ use std::sync::Arc;
 
 use muster_api::HexId;
 use muster_api::protocol::status_report::{DataHash, DiskReport};
+use tokio::sync::Notify;
 
 use self::applied_index::AppliedIndex;
 use self::auth::Auth;
 use self::certificate_check::CertificateCheck;
+use self::data_check::DataCheck;
 use self::downgrade::Downgrade;
 use self::failover::Failover;
 use self::former_alarms::FormerAlarms;
@@ -37,13 +39,12 @@ use self::hash_check::HashCheck;
 pub(crate) use self::password::Problem as PasswordProblem;
 use self::password::RootPassword;
 use self::reach::Reach;
-use self::revision_check::RevisionCheck;
 use self::slow_disk::SlowDisk;
 use self::space::Space;
 use self::users::Users;
 use self::wal_upgrade::{WalMarker, WalUpgrade};
 use super::context::Context;
-use super::member::MemberView;
+use super::member::{LocalMember, MemberView};
 use crate::kubernetes::{EventWriter, Publisher};
 
 /// All maintenance tasks of one agent.
@@ -59,7 +60,7 @@ pub(crate) struct Maintenance {
     former_alarms: FormerAlarms,
     pub(crate) space: Space,
     hash_check: HashCheck,
-    revision_check: RevisionCheck,
+    pub(crate) data_check: DataCheck,
     /// The local revision, while etcd's own check has raised `CORRUPT` for this member.
     alarmed_at: Option<i64>,
     reach: Reach,
@@ -68,11 +69,17 @@ pub(crate) struct Maintenance {
 }
 
 impl Maintenance {
-    /// Starts the tasks. Those for authentication and users publish their results.
+    /// Starts the tasks. Those for authentication and users publish their results. `compared` is notified after each
+    /// comparison of the members' data.
     ///
     /// # Errors
     /// The etcd options cannot be parsed.
-    pub(crate) fn start(ctx: &Arc<Context>, publisher: &Publisher, events: &EventWriter) -> anyhow::Result<Self> {
+    pub(crate) fn start(
+        ctx: &Arc<Context>,
+        publisher: &Publisher,
+        events: &EventWriter,
+        compared: Arc<Notify>,
+    ) -> anyhow::Result<Self> {
         Ok(Self {
             applied_index: AppliedIndex::start(ctx),
             auth: Auth::start(ctx, publisher.auth.clone()),
@@ -84,7 +91,7 @@ impl Maintenance {
             former_alarms: FormerAlarms::start(ctx),
             space: Space::start(ctx)?,
             hash_check: HashCheck::start(ctx),
-            revision_check: RevisionCheck::start(ctx),
+            data_check: DataCheck::start(ctx, compared),
             alarmed_at: None,
             reach: Reach::start(ctx),
             slow_disk: SlowDisk::start(ctx, events.clone()),
@@ -100,7 +107,6 @@ impl Maintenance {
         self.failover.update(view);
         self.former_alarms.update(view);
         self.space.update(view);
-        self.revision_check.update(view, self.hash_check.agrees_at());
         self.alarmed_at = view.usage.is_at_fault.then_some(view.usage.revision.cast_signed());
         self.reach.update(view);
         self.slow_disk.update(view);
@@ -109,6 +115,11 @@ impl Maintenance {
         self.users.update(view);
         self.password.update(view);
         marker
+    }
+
+    /// Updates the comparison of the members' data. Its finding is an input of the core, so this precedes the decision.
+    pub(crate) fn check_data(&mut self, member: &mut LocalMember) {
+        self.data_check.update(member, &self.hash_check);
     }
 
     /// Does what must be done while etcd serves and before this pod is replaced.
@@ -151,7 +162,6 @@ impl Maintenance {
 
     /// The revision at which the local data differs from that of the majority, if it does.
     pub(crate) fn data_differs_at(&self) -> Option<i64> {
-        let found = self.hash_check.differs_at().or(self.revision_check.differs_at());
-        found.or(self.alarmed_at)
+        self.data_check.differs_at().or(self.alarmed_at)
     }
 }

@@ -5,13 +5,13 @@ use crate::sidecar::clock::wall_clock;
 use crate::volume::{self, Archiving, Volume};
 
 /// Describes the archive, and calls `how` to move the data there.
-pub(crate) fn archive_with(
+pub(crate) fn archive_with<T>(
     member: &mut LocalMember,
     reason: String,
     why: &str,
     corrupt: bool,
-    how: impl FnOnce(&mut Volume, Archiving) -> volume::Result<()>,
-) -> anyhow::Result<()> {
+    how: impl FnOnce(&mut Volume, Archiving) -> volume::Result<T>,
+) -> anyhow::Result<T> {
     let data = member.observed.disk.wal.or(member.observed.disk.join);
     let archiving = Archiving {
         reason,

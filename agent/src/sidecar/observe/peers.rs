@@ -115,6 +115,8 @@ impl Observer {
             uptime_seconds: report.uptime_seconds,
             slow_disk: report.disk.is_some_and(|disk| disk.slow),
             busy: report.busy,
+            unverified: report.unverified,
+            outvoted: report.outvoted,
             stop: match (report.terminating, report.awaits_turn) {
                 (_, true) => Stop::AwaitsTurn,
                 (true, false) => Stop::Imminent,
@@ -380,6 +382,8 @@ mod tests {
             defragmentation_order: None,
             defragmentation_result: None,
             busy: false,
+            unverified: false,
+            outvoted: false,
             data_hashes: Vec::new(),
             disk: None,
             room: None,

@@ -152,7 +152,7 @@ impl Reporter {
             }
         }
         let installer = self.ctx.workload.settings().installer;
-        let mut lasting = warnings::of_seat(&member.observed.me, state, maintenance, installer, now);
+        let mut lasting = warnings::of_seat(&member.observed, state, maintenance, installer, now);
         lasting.extend(maintenance.space.compaction_event(now));
         for event in lasting {
             if self.event_log.is_new(&event, now) {
@@ -251,6 +251,7 @@ impl Reporter {
             .observed
             .defragmentation
             .is_some_and(Defragmentation::is_under_way);
+        let has_turn = member.memory.turn.is_some() || member.memory.repair_turn.is_some();
         StatusReport {
             cluster: self.ctx.config.cluster.clone(),
             namespace: Some(self.ctx.config.namespace.clone()),
@@ -277,7 +278,9 @@ impl Reporter {
                 Some(Workload::Wants(wanted)) => Some(wanted.0),
                 _ => None,
             },
-            terminating: member.observed.container_ends || member.memory.turn.is_some() || defragments,
+            terminating: member.observed.container_ends || has_turn || defragments,
+            unverified: facts.maintenance.data_check.is_unverified(),
+            outvoted: member.observed.outvoted().is_some(),
             busy: defragments || matches!(self.sickness.borrow().finding, Some(Finding::Busy(_))),
             awaits_turn: member.memory.turn == Some(Turn::Awaited),
             version: member.release.version.clone(),

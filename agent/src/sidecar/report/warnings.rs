@@ -1,7 +1,7 @@
 //! The Warning Events for faults that last. The reporter repeats each for as long as its fault does.
 
 use muster_api::reasons::cure::Installer;
-use muster_membership::{Me, Reason, Time, advice};
+use muster_membership::{Observed, Reason, Time, advice, other_data};
 
 use super::state::SeatState;
 use crate::kubernetes::events::SeatEvent;
@@ -10,15 +10,20 @@ use crate::sidecar::maintenance::Maintenance;
 
 /// The Events for the seat's present faults.
 pub(super) fn of_seat(
-    me: &Me,
+    observed: &Observed,
     state: &SeatState,
     maintenance: &Maintenance,
     installer: Installer,
     now: Time,
 ) -> Vec<SeatEvent> {
+    let me = &observed.me;
     let mut events = Vec::new();
-    if let Some(revision) = maintenance.data_differs_at() {
-        events.push(members_differ(me.seat, revision, &advice::replace(me)));
+    if maintenance.data_differs_at().is_some() {
+        let alarm = || format!("etcd's CORRUPT alarm names this member; {}", advice::replace(me));
+        events.push(members_differ(
+            me.seat,
+            other_data::describe(observed).unwrap_or_else(alarm),
+        ));
     }
     if state.reason == Some(Reason::CertificateUnusable) {
         events.push(certificate_unusable(me.seat, &state.why));

@@ -9,10 +9,15 @@ use muster_membership::{Identity, Seat};
 use tokio::time::timeout;
 
 use crate::kubernetes::PeerAddress;
+use crate::net::address::host_of;
+use crate::net::secure_get::ConnectionPool;
 use crate::sidecar::context::Context;
+use crate::sidecar::observe::read_report;
 
 /// The timeout for each request to a member. One that is slower could not take more clients.
 const TIMEOUT: Duration = Duration::from_secs(2);
+/// The timeout for a member's agent, which must not hold up the cure of the sick member.
+const REPORT_TIMEOUT: Duration = Duration::from_millis(300);
 /// How long to wait for the EndpointSlices before DNS is used.
 const SLICES_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -33,7 +38,7 @@ pub(super) async fn hear(ctx: &Context, sick: Identity, pods: &[PeerAddress], mu
             .map(|pod| ctx.client_url(pod)),
     );
     urls.extend(ctx.etcd.elsewhere());
-    let mut pending: FuturesUnordered<_> = urls.into_iter().map(|url| witness(ctx, url)).collect();
+    let mut pending: FuturesUnordered<_> = urls.into_iter().map(|url| witness(ctx, sick, url)).collect();
     let mut witnesses = Vec::new();
     while let Some(witness) = pending.next().await {
         witnesses.extend(witness);
@@ -44,8 +49,16 @@ pub(super) async fn hear(ctx: &Context, sick: Identity, pods: &[PeerAddress], mu
     None
 }
 
-async fn witness(ctx: &Context, url: String) -> Option<Witness> {
+async fn witness(ctx: &Context, sick: Identity, url: String) -> Option<Witness> {
     let list = ctx.etcd.fenced_list(&url, &ctx.names, TIMEOUT).await.ok()?;
     let raft = ctx.etcd.raft_status(&url, TIMEOUT).await.ok()?;
-    Some(Witness { list, raft })
+    // Only a follower of the sick member can become its successor.
+    let outvoted = raft.status.leader == Some(sick.member) && is_outvoted(ctx, &url).await;
+    Some(Witness { list, raft, outvoted })
+}
+
+async fn is_outvoted(ctx: &Context, url: &str) -> bool {
+    let Ok(host) = host_of(url) else { return false };
+    let report = read_report(&ConnectionPool::default(), &ctx.config, host, REPORT_TIMEOUT).await;
+    report.is_ok_and(|report| report.outvoted)
 }

@@ -14,7 +14,8 @@ pub const CLUSTER_PATH: &str = "/cluster";
 ///
 /// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,
 /// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds`, `settled_voters`,
-/// `disk`, `room`, `restarted_seconds_ago`, `terminating`, `awaits_turn`, `busy`, the defragmentation's order and result,
+/// `disk`, `room`, `restarted_seconds_ago`, `terminating`, `awaits_turn`, `busy`, `unverified`, `outvoted`,
+/// the defragmentation's order and result,
 /// and the reason `DiskStalled`, and they compare `data_hashes`.
 /// The other fields are informational, so a report from another release is valid without them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,7 +66,7 @@ pub struct StatusReport {
     pub leader: Option<HexId>,
     /// Number of seats that the StatefulSet wants, as read last.
     pub wanted_seats: Option<u32>,
-    /// True if the pod is being deleted, or if its member has the turn to stop for a defragmentation.
+    /// True if the pod is being deleted, or if its member has the turn to stop for a defragmentation or to set its data aside.
     #[serde(default)]
     pub terminating: bool,
     /// True if the terminating member keeps serving until its turn to stop.
@@ -128,6 +129,12 @@ pub struct StatusReport {
     /// True if etcd does not serve, but makes progress.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub busy: bool,
+    /// True if the member has resumed from its volume, and is being compared with the others for the first time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unverified: bool,
+    /// True if a majority of the voters agrees on other data than the member's.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub outvoted: bool,
     /// The latest hashes of the member's data, oldest first.
     #[serde(default)]
     pub data_hashes: Vec<DataHash>,
@@ -336,6 +343,8 @@ mod tests {
             defragmentation_order: None,
             defragmentation_result: None,
             busy: false,
+            unverified: false,
+            outvoted: false,
             data_hashes: vec![DataHash {
                 revision: 9,
                 since: -1,

@@ -16,6 +16,7 @@ pub mod look;
 pub mod losses;
 pub mod model;
 pub mod moves;
+pub mod other_data;
 pub mod phrases;
 pub mod recovery;
 pub mod rollback;

@@ -13,6 +13,7 @@ pub fn action(action: &Action) -> String {
         Action::MoveLeader { to } => format!("hands leadership to {}", id(to.0)),
         Action::RestartLearner => "restarts its learner".into(),
         Action::ReplaceLeader { to } => format!("has {} replace the leader", id(to.0)),
+        Action::StopToRejoin => "stops its etcd to set its data aside".into(),
         Action::RestartWithoutClients => "restarts its etcd without clients".into(),
         Action::End => "ends its etcd".into(),
         Action::AddLearner => "adds itself as a learner".into(),

@@ -228,9 +228,10 @@ fn alone(
             Ok(())
         }
         // Membership requests are handled above. Pruning, publication and peer URLs are not modeled, and recoveries,
-        // rollbacks and defragmentations have separate models.
+        // rollbacks, defragmentations and members with other data have separate models.
         Action::AddLearner
         | Action::RestartWithoutClients
+        | Action::StopToRejoin
         | Action::Promote { .. }
         | Action::Remove { .. }
         | Action::ReturnClaim { .. }
@@ -423,7 +424,7 @@ fn archive(s: &mut State, pools: &Pools, i: usize, reason: ArchiveReason) -> Res
             ArchiveReason::Corrupt => (seat.corrupt || seat.wal.is_none()) && !seat.corrupt_before,
             ArchiveReason::LostWal => seat.wal.is_none(),
             ArchiveReason::Leftovers => seat.wal.is_none() && seat.leftovers,
-            ArchiveReason::Superseded => false,
+            ArchiveReason::Superseded | ArchiveReason::Differs => false,
         };
     s.seats[i] = Seat {
         corrupt_before: seat.corrupt_before || reason == ArchiveReason::Corrupt,

@@ -147,6 +147,8 @@ impl View {
     /// The view in the core's types, before any requested read.
     pub(crate) fn observed(&self, pools: &Pools) -> Observed {
         Observed {
+            difference: None,
+            repair: muster_membership::Repair::Allowed,
             listed_at: None,
             me: self.me(),
             hook_waits: self.hook_waits,
@@ -341,6 +343,8 @@ impl View {
             etcd: other.etcd.map_or_else(failed, |s| Reading::saw(NOW, self.status(s))),
             agent: other.has_data.map_or_else(failed, |has_data| {
                 let report = AgentReport {
+                    unverified: false,
+                    outvoted: false,
                     has_data,
                     snapshot_bytes: 0,
                     join_attempts: 1,

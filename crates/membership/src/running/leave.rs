@@ -37,7 +37,7 @@ use crate::timing::{
     BUSY_INTERVAL, LEAVE_INTERVAL, RETRY_INTERVAL, TIME_TO_DRAIN, TIME_TO_GO_FIRST, TIME_TO_HAND_OVER, TIME_TO_SETTLE,
     TURN_INTERVAL,
 };
-use crate::transferee::{self, Transferee};
+use crate::transferee;
 use crate::types::{
     Action, Demand, Draft, EtcdStatus, Freshness, Identity, Launcher, Live, MemberId, MemberList, Memory, Need,
     Observed, Peer, Phase, Seat, Stop, Time, Turn, Wanted, Workload,
@@ -264,7 +264,14 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
     }
     let staying = observed.staying(members, wanted, now);
     if let Err(why) = quorum::may_remove(members, &staying, wanted, me) {
-        return retry(Reason::QuorumAtRisk, why);
+        let mut seats = members.voters().filter_map(|(_, voter)| voter.seat);
+        return match seats.find(|seat| observed.is_outvoted(*seat, now)) {
+            Some(seat) => retry(
+                Reason::QuorumAtRisk,
+                format!("{why}; {seat} does not count, because its data differs"),
+            ),
+            None => retry(Reason::QuorumAtRisk, why),
+        };
     }
     if !member.learner && !is_drained(observed, now.since(memory.draining_since.unwrap_or(now))) {
         return wait(Reason::Leaving, "serving until Services stop sending new clients")
@@ -367,30 +374,9 @@ fn successor(
     wanted: Wanted,
     now: Time,
 ) -> Option<MemberId> {
-    let Identity { member: me, cluster } = status.identity;
-    let ours = Some(list).filter(|list| list.cluster == cluster);
-    let candidates = |stop: Stop| -> Vec<Transferee> {
-        (ours.into_iter())
-            .flat_map(MemberList::voters)
-            .filter(|(id, _)| **id != me)
-            .filter_map(|(id, member)| {
-                Some((
-                    member.seat?,
-                    observed.status_of(Identity { member: *id, cluster }, now)?,
-                ))
-            })
-            .filter(|(seat, answer)| wanted.wants(*seat) && observed.stop_of(*seat, now) == stop && !answer.learner)
-            .map(|(seat, answer)| {
-                let report = observed.report_of(seat, now);
-                Transferee {
-                    id: answer.identity.member,
-                    follows: answer.leader == Some(me),
-                    applied: answer.applied,
-                    uptime_seconds: report.and_then(|report| report.uptime_seconds),
-                    slow_disk: report.is_some_and(|report| report.slow_disk),
-                }
-            })
-            .collect()
+    let candidates = |stop: Stop| {
+        let is_eligible = |seat| wanted.wants(seat) && observed.stop_of(seat, now) == stop;
+        transferee::candidates(observed, status, list, now, is_eligible)
     };
     transferee::choose(&candidates(Stop::Unplanned)).or_else(|| transferee::choose(&candidates(Stop::AwaitsTurn)))
 }

@@ -8,7 +8,8 @@
 //! 4. Work on behalf of the cluster: [`replacement`], [`birth_record`], [`publication`], [`housekeeping`] and
 //!    [`retirement`]. The leader's agent does it, or else the [`fallback`] agent.
 //! 5. [`address`]: the member's peer URL must change.
-//! 6. [`defragmentation`]: the member is to restart without clients.
+//! 6. [`other_data`]: a majority has other data. Such a member transfers leadership before step 4.
+//! 7. [`defragmentation`]: the member is to restart without clients.
 //!
 //! If none applies, the seat is idle.
 
@@ -33,6 +34,7 @@ use std::time::Duration;
 
 use muster_reasons::Reason;
 
+use crate::other_data;
 use crate::recovery::{self, etcdutl};
 use crate::timing::{BUSY_INTERVAL, FRESHNESS, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_END, TURN_INTERVAL};
 use crate::types::{Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Workload};
@@ -196,7 +198,10 @@ fn voter(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Tim
         return Draft::wait(Phase::Voter, Reason::NoQuorum, why, REST_INTERVAL);
     };
     let leads = leader == status.identity.member;
-    let due = for_others(observed, status, leads, memory, now).or_else(|| address::address(observed, status, now));
+    let due = other_data::step_down(observed, status, memory, now)
+        .or_else(|| for_others(observed, status, leads, memory, now))
+        .or_else(|| address::address(observed, status, now))
+        .or_else(|| other_data::stop(observed, memory, now));
     if let Some(draft) = due.or_else(|| defragmentation::prepare(observed, status, memory, now)) {
         return draft;
     }

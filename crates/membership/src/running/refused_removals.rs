@@ -50,6 +50,7 @@ fn next_leader(observed: &Observed, leaving: MemberId, now: Time) -> Option<Memb
     let leader = observed.leader_of(list.cluster, now);
     let others = list.voters().filter(|(id, _)| **id != leaving && Some(**id) != leader);
     let by_seat = others.filter_map(|(id, voter)| Some((voter.seat?, *id)));
+    let by_seat = by_seat.filter(|(seat, _)| !observed.is_outvoted(*seat, now));
     let wanted = observed.hint.and_then(Workload::seats);
     transferee::lowest_seat(by_seat, |seat| {
         let slow = observed.report_of(seat, now).is_some_and(|report| report.slow_disk);

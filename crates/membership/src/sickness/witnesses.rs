@@ -13,6 +13,8 @@ pub struct Witness {
     pub list: MemberList,
     /// Its Status after the read.
     pub raft: RaftStatus,
+    /// Whether its agent reports that a majority has other data, so that it must not lead.
+    pub outvoted: bool,
 }
 
 /// How a quorum of the other voters serves.
@@ -52,8 +54,10 @@ pub fn others(sick: Identity, witnesses: &[Witness]) -> Option<Others> {
     if serving_voters < quorum(newest.list.voters().count()) {
         None
     } else if leader == sick.member {
+        let sound = members().filter(follows_leader).filter(|witness| !witness.outvoted);
+        let furthest = sound.max_by_key(|witness| witness.raft.status.applied)?;
         Some(Others::Follow {
-            successor: newest.raft.status.identity.member,
+            successor: furthest.raft.status.identity.member,
         })
     } else {
         Some(Others::Serve)

@@ -10,7 +10,7 @@
 //! # Guarantees
 //!
 //! - An empty volume starts only under an ID that it registered itself, and that has never started (invariant 2).
-//! - A seat neither adds nor starts a learner while a replacement order names it.
+//! - A seat neither adds nor starts a learner while a replacement order names it, or while the leader is outvoted.
 
 use std::time::Duration;
 
@@ -155,6 +155,7 @@ fn step(
     if observed.peers.is_stale(now) {
         return Err(Draft::read([Need::Birth, Need::Workload, Need::Peers, again]));
     }
+    leader_has_the_right_data(observed, list, now)?;
     if let Some(join) = registered {
         memory.line = None;
         let learner_places =
@@ -197,6 +198,24 @@ fn may_join(observed: &Observed) -> Result<(), Draft> {
     let why = "not joining: this seat's PVC is about to be deleted; waiting for the operator to replace it and to \
                remove the StatefulSet's annotation etcd.etcd.io/replace";
     Err(Draft::wait(Phase::Waiting, Reason::AwaitingNewVolume, why, REST_INTERVAL).reading([Need::Workload]))
+}
+
+/// Returns `Ok` unless the leader, whose data a learner gets, is outvoted or has yet to be compared. Its own agent ends both.
+fn leader_has_the_right_data(observed: &Observed, list: &MemberList, now: Time) -> Result<(), Draft> {
+    let leader = observed.leader_of(list.cluster, now);
+    let report = leader.and_then(|leader| observed.report_of(list.members.get(&leader)?.seat?, now));
+    let (reason, why) = match report {
+        Some(report) if report.outvoted => (
+            Reason::MembersDiffer,
+            "waiting for another leader: the present one's data differs from the majority's",
+        ),
+        Some(report) if report.unverified => (
+            Reason::Joining,
+            "waiting until the leader's data has been compared with the other members'",
+        ),
+        _ => return Ok(()),
+    };
+    Err(wait(reason, why, TURN_INTERVAL).reading([Need::Peers, Need::List(Some(list.cluster))]))
 }
 
 fn add_learner(observed: &Observed, list: Need) -> Draft {

@@ -9,6 +9,7 @@
 //! | A successor of the cluster serves | The data is archived |
 //! | This seat stopped etcd for a [`recovery`] | The data is archived, and its database kept |
 //! | etcd cannot open the data, and the others have a quorum | The data is archived, once per volume |
+//! | This seat stopped etcd because a majority has [`other_data`] | The data is archived, once per volume |
 //! | The birth record and the peers name another cluster | The seat refuses to start |
 //! | The volume has no recorded owner | The seat waits for [`origin`] to confirm it |
 
@@ -21,7 +22,7 @@ use crate::types::{
     Action, ArchiveReason, ClusterId, Draft, Freshness, Identity, MemberList, Memory, Need, Observed, Phase, StartPlan,
     Time, either,
 };
-use crate::{recovery, rejoin};
+use crate::{other_data, recovery, rejoin};
 
 /// Decides for a volume with a WAL. `corrupt` is true if etcd could not open it at the last start.
 pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: &Memory, now: Time) -> Draft {
@@ -45,6 +46,9 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
         && memory.ended_for_successor
         && let Some(draft) = recovery::without_etcd(observed, wal, now)
     {
+        return draft;
+    }
+    if let Some(draft) = other_data::set_aside(observed, memory, now) {
         return draft;
     }
     match list {

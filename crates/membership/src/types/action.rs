@@ -33,6 +33,8 @@ pub enum ArchiveReason {
     Removed,
     /// etcd cannot open the data.
     Corrupt,
+    /// A majority of the voters has other data.
+    Differs,
     /// The volume had a WAL, which is gone.
     LostWal,
     /// A start failed before it wrote a WAL, and its member has been removed.
@@ -46,6 +48,7 @@ impl fmt::Display for ArchiveReason {
         f.write_str(match self {
             Self::Removed => "removed",
             Self::Corrupt => "corrupt",
+            Self::Differs => "differs",
             Self::LostWal => "lost-wal",
             Self::Leftovers => "leftovers",
             Self::Superseded => "superseded",
@@ -120,6 +123,8 @@ pub enum Action {
     End,
     /// Stop the local etcd gracefully, so that it starts again with its client ports closed to other pods.
     RestartWithoutClients,
+    /// Stop the local etcd gracefully, so that its data can be archived.
+    StopToRejoin,
     /// Remove a member.
     Remove {
         /// The member.

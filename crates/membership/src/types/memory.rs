@@ -130,6 +130,12 @@ pub struct Memory {
     pub hook_since: Option<Time>,
     /// This voter's turn to stop, while the hook waits or a defragmentation is requested.
     pub turn: Option<Turn>,
+    /// Since when this member has been outvoted, and so has failed its readiness probe.
+    pub outvoted_since: Option<Time>,
+    /// Its attempts to transfer leadership meanwhile.
+    pub transfer_attempts: Option<Attempts>,
+    /// Its turn to set its data aside, which is claimed or taken. The agent reports it as an imminent stop.
+    pub repair_turn: Option<Turn>,
     /// The current wait, for the backoff.
     pub wait: Option<Wait>,
     /// Whether older archives were pruned since the launcher last waited for a plan. The agent sets this once it has

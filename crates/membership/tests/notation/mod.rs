@@ -54,12 +54,13 @@
 //! time: +5s | +5s, nothing read since | +60s, looking all the while
 //! ```
 //!
-//! [`rollback`] has the lines about a rollback, and [`deletion`] those about the pod's deletion.
+//! [`rollback`] has the lines about a rollback, [`deletion`] those about the pod's deletion, and [`difference`] those about other data.
 //!
 //! Every read also accepts `no answer`, `refused some words`, `unreadable some words`, and `unknown`
 //! (never read).
 
 mod deletion;
+mod difference;
 mod parse;
 mod rollback;
 mod show;
@@ -174,6 +175,7 @@ impl Scene {
             "own list" => (o.local_list, o.local_list_index) = (Some(list(value)?), Some(100)),
             "rollback" | "progress" => rollback::change(o, key, value)?,
             "grace" | "absent" | "links" | "defragmentation" => deletion::change(o, key, value, self.now)?,
+            "differs" | "repair" => difference::change(o, key, value, self.now)?,
             "refusal" => o.refusal = (value != "none").then(|| value.to_owned()),
             "removal refused" => o.removal_refused_at = (value == "now").then_some(self.now),
             "clients" => o.drained = clients(value)?,

@@ -229,6 +229,8 @@ fn report(has_data: bool) -> AgentReport {
         slow_disk: false,
         stop: Stop::Unplanned,
         busy: false,
+        unverified: false,
+        outvoted: false,
     }
 }
 
@@ -253,6 +255,8 @@ pub(super) fn peer(value: &str) -> Result<Peer, String> {
             "awaits its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::AwaitsTurn,
             "claims its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::Imminent,
             "busy" => agent.get_or_insert_with(|| report(true)).busy = true,
+            "unverified" => agent.get_or_insert_with(|| report(true)).unverified = true,
+            "outvoted" => agent.get_or_insert_with(|| report(true)).outvoted = true,
             "slow disk" => agent.get_or_insert_with(|| report(true)).slow_disk = true,
             "agent cut off" => {
                 agent = Some(AgentReport {

@@ -84,6 +84,7 @@ fn action(action: &Action) -> String {
         Action::Promote { member } => format!("promote {}", short(member.0)),
         Action::RestartLearner => "restart the learner".into(),
         Action::RestartWithoutClients => "restart etcd without clients".into(),
+        Action::StopToRejoin => "stop etcd to set its data aside".into(),
         Action::End => "end etcd, once it has answered its clients".into(),
         Action::Remove { member } => format!("remove {}", short(member.0)),
         Action::MoveLeader { to } => format!("hand leadership to {}", short(to.0)),

@@ -1,137 +1,185 @@
-//! Compares the local member's revision with those of the other voters, by [alternating reads](muster_api::values::agreement).
+//! Compares the local member's data with that of the other voters, for the core's [`other_data`](muster_membership::other_data).
 //!
 //! If the volumes were copied at different times and restored, one member can keep writes that the others never had. Raft does not
-//! notice that, and the [hashes](super::hash_check) show it only after a compaction.
+//! notice that. A voter that resumes from its volume is therefore compared before the launcher reports it as ready.
 
-mod state;
+mod compare;
+mod schedule;
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use futures::future::join_all;
-use muster_api::values::agreement::{Agreement, AlternatingReads, TIME_TO_COMPARE, with_majority};
-use muster_membership::Identity;
-use tokio::sync::oneshot;
-use tokio::time::timeout;
+use muster_api::crd::sick_member::SickMemberPolicy;
+use muster_membership::comparison::{Comparison, Verdict};
+use muster_membership::{Difference, Observed, Repair, Time, Turn};
+use tokio::sync::{Notify, oneshot};
+use tokio::task::JoinSet;
 
-use self::state::{Run, State, Verdict};
-use crate::etcd::{Failure, ListedMember};
+use self::compare::Comparer;
+use self::schedule::{Run, Schedule};
+use super::hash_check::HashCheck;
 use crate::sidecar::context::Context;
-use crate::sidecar::member::MemberView;
+use crate::sidecar::member::LocalMember;
 use crate::socket::server::LauncherPhase;
+use crate::volume::Volume;
 
-/// The timeout for each read.
-const READ_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Starts a comparison in the background whenever one is due.
+/// Starts a comparison in the background whenever one is due, and keeps its finding.
 #[derive(Debug)]
-pub(super) struct RevisionCheck {
+pub(crate) struct DataCheck {
     ctx: Arc<Context>,
-    state: State,
-    /// The result of the comparison that is under way.
-    pending: Option<oneshot::Receiver<Verdict>>,
+    schedule: Schedule,
+    difference: Option<Difference>,
+    pending: Option<Pending>,
+    /// Notified when a comparison has ended.
+    ended: Arc<Notify>,
 }
 
-impl RevisionCheck {
-    pub(super) fn start(ctx: &Arc<Context>) -> Self {
+/// A comparison that is under way. Dropping it cancels it.
+#[derive(Debug)]
+struct Pending {
+    /// The number of the start order of the etcd that is being compared.
+    plan: u64,
+    result: oneshot::Receiver<Option<Comparison>>,
+    _task: JoinSet<()>,
+}
+
+impl DataCheck {
+    pub(super) fn start(ctx: &Arc<Context>, ended: Arc<Notify>) -> Self {
         Self {
             ctx: ctx.clone(),
-            state: State::default(),
+            schedule: Schedule::default(),
+            difference: None,
             pending: None,
+            ended,
         }
     }
 
-    /// `hashes_agree_at` is the last revision at which the member's hash was that of a majority.
-    pub(super) fn update(&mut self, view: &MemberView<'_>, hashes_agree_at: Option<i64>) {
-        if let Some(pending) = &mut self.pending {
-            match pending.try_recv() {
-                Err(oneshot::error::TryRecvError::Empty) => return,
-                Err(oneshot::error::TryRecvError::Closed) => {}
-                Ok(verdict) => self.state.note_verdict(verdict, view.now),
+    /// Takes the result of a comparison, begins the next if it is due, and passes the finding to the core.
+    pub(super) fn update(&mut self, member: &mut LocalMember, hashes: &HashCheck) {
+        let (observed, now) = (&member.observed, self.ctx.now());
+        if observed.disk.unreadable.is_none() {
+            self.difference
+                .take_if(|found| observed.disk.wal != Some(found.identity));
+        }
+        let plan = match self.ctx.launcher.state().phase {
+            LauncherPhase::Running { plan, .. } => Some(plan),
+            _ => None,
+        };
+        // A comparison with an etcd that is stopping would fail, and so take back the proof for which it stops.
+        let is_stopping = matches!(member.memory.repair_turn, Some(Turn::Taken(_)));
+        self.pending
+            .take_if(|pending| is_stopping || Some(pending.plan) != plan);
+        self.take_result(now);
+        if let Some(run) = plan.and_then(|plan| run(observed, plan, now)) {
+            let claimed_at = match member.memory.repair_turn {
+                Some(Turn::Claimed(at)) => Some(at),
+                _ => None,
+            };
+            self.schedule.note(run, hashes.differs_at(), claimed_at, now);
+            if self.pending.is_none() && !is_stopping && self.schedule.begins(now) {
+                self.begin(observed, run, hashes, now);
             }
-            self.pending = None;
         }
-        self.state.note_data(view.observed.disk.wal, hashes_agree_at);
-        let Some(run) = self.run(view) else { return };
-        if let Some(list) = &view.observed.local_list {
-            self.state.note_voters(list.voters().count());
-        }
-        if self.state.begins(run, view.now) {
-            let (sender, pending) = oneshot::channel();
-            tokio::spawn(report(self.ctx.clone(), run.identity, sender));
-            self.pending = Some(pending);
-        }
+        member.observed.difference.clone_from(&self.difference);
+        member.observed.repair = self.repair(member);
     }
 
     /// The revision at which the member was found to differ from the majority, if it does.
     pub(super) fn differs_at(&self) -> Option<i64> {
-        self.state.differs_at()
+        self.difference.as_ref().map(|difference| difference.revision)
     }
 
-    /// `None` unless the member is a voter with a leader.
-    fn run(&self, view: &MemberView<'_>) -> Option<Run> {
-        let status = view.observed.local.fresh(view.now).filter(|status| !status.learner)?;
-        let LauncherPhase::Running { plan, .. } = self.ctx.launcher.state().phase else {
-            return None;
+    /// Whether the member has resumed, and the time for its first verdict is still running.
+    pub(crate) fn is_unverified(&self) -> bool {
+        self.schedule.is_unverified(self.ctx.now())
+    }
+
+    /// When the next comparison begins, if that is still to come.
+    pub(crate) fn next_due(&self, now: Time) -> Option<Time> {
+        self.schedule.due().filter(|due| *due > now)
+    }
+
+    fn begin(&mut self, observed: &Observed, run: Run, hashes: &HashCheck, now: Time) {
+        let comparer = Comparer {
+            ctx: self.ctx.clone(),
+            own: run.identity,
+            list: observed.local_list.clone(),
+            own_hashes: hashes.hashes(),
+            earlier: self.difference.clone(),
+            is_thorough: self.schedule.needs_hashes() || self.difference.is_some(),
         };
-        Some(Run {
-            identity: status.identity,
-            plan,
-            leader: status.leader?,
-        })
+        let (sender, result) = oneshot::channel();
+        let ended = self.ended.clone();
+        let work = async move {
+            let comparison = comparer.compare(now).await;
+            let comparison =
+                comparison.inspect_err(|error| tracing::debug!(%error, "cannot compare the members' data"));
+            _ = sender.send(comparison.ok());
+            ended.notify_one();
+        };
+        self.pending = Some(Pending {
+            plan: run.plan,
+            result,
+            _task: JoinSet::from_iter([work]),
+        });
     }
-}
 
-/// Sends the verdict, if there is one.
-async fn report(ctx: Arc<Context>, own: Identity, sender: oneshot::Sender<Verdict>) {
-    match compare(&ctx, own).await {
-        Ok(Some(verdict)) => {
-            if verdict.agreement == Agreement::Differs {
-                let revision = verdict.revision;
-                tracing::error!("this member's revision differs from the majority's at revision {revision}");
-            }
-            _ = sender.send(verdict);
-        }
-        Ok(None) => tracing::debug!("too few members respond to compare their revisions"),
-        Err(error) => tracing::debug!(%error, "cannot compare the members' revisions"),
-    }
-}
-
-async fn compare(ctx: &Context, own: Identity) -> Result<Option<Verdict>, Failure> {
-    let mut voters = ctx.etcd.listed_members(&ctx.local_url()).await?;
-    voters.retain(|member| !member.learner);
-    let others = voters.iter().filter(|other| other.id != own.member);
-    let all = join_all(others.map(|other| read_in_turn(ctx, own, other))).await;
-    let comparisons: Vec<_> = all.iter().filter_map(AlternatingReads::agreement).collect();
-    let revision = all.iter().map(AlternatingReads::highest_revision).max().unwrap_or(0);
-    Ok(with_majority(&comparisons, voters.len()).map(|agreement| Verdict {
-        identity: own,
-        agreement,
-        revision,
-        voters: voters.len(),
-        differing: comparisons.iter().filter(|other| **other == Agreement::Differs).count(),
-    }))
-}
-
-/// Reads until there are enough reads, one fails, or the time is up.
-async fn read_in_turn(ctx: &Context, own: Identity, other: &ListedMember) -> AlternatingReads {
-    let theirs = Identity {
-        member: other.id,
-        ..own
-    };
-    let members = [(ctx.local_url(), own), (other.url.clone(), theirs)];
-    let mut reads = AlternatingReads::default();
-    let alternate = async {
-        for (url, member) in members.iter().cycle() {
-            match ctx.etcd.revision(url, *member, READ_TIMEOUT).await {
-                Ok(revision) => reads.note(revision),
-                Err(error) => return tracing::debug!(%error, url, "cannot read a member's revision"),
-            }
-            if !reads.needs_more() {
+    fn take_result(&mut self, now: Time) {
+        let Some(pending) = &mut self.pending else { return };
+        let comparison = match pending.result.try_recv() {
+            Err(oneshot::error::TryRecvError::Empty) => return,
+            result => result.ok().flatten(),
+        };
+        let plan = pending.plan;
+        self.pending = None;
+        let verdict = comparison.map_or(Verdict::Open, |comparison| comparison.judge(self.difference.as_ref()));
+        self.schedule.note_verdict(&verdict, now);
+        match verdict {
+            Verdict::Open => {
+                if let Some(difference) = &mut self.difference {
+                    difference.proven_at = None;
+                }
                 return;
             }
+            Verdict::Agrees if self.difference.take().is_some() => {
+                tracing::info!("this member's data is that of the majority again");
+            }
+            Verdict::Agrees => {}
+            Verdict::Differs(found) if self.difference.is_none() => {
+                tracing::error!(
+                    "this member's data differs from the majority's at revision {}",
+                    found.revision
+                );
+                self.difference = Some(found);
+            }
+            Verdict::Differs(found) => self.difference = Some(found),
         }
-    };
-    _ = timeout(TIME_TO_COMPARE, alternate).await;
-    reads
+        // Without a launcher there is no etcd that could be ready. The core's drain follows the withdrawal.
+        _ = if self.difference.as_ref().is_some_and(Difference::is_outvoted) {
+            self.ctx.launcher.send_withdraw()
+        } else {
+            self.ctx.launcher.send_admit(plan)
+        };
+    }
+
+    fn repair(&self, member: &LocalMember) -> Repair {
+        let lacks_space = |volume: &Volume| !volume.has_space_to_rejoin(member.observed.database);
+        if self.ctx.workload.settings().sick_member_policy == SickMemberPolicy::Report {
+            Repair::Forbidden
+        } else if self.difference.is_some() && member.volume.as_ref().is_some_and(lacks_space) {
+            Repair::NoSpace
+        } else {
+            Repair::Allowed
+        }
+    }
+}
+
+/// `None` unless the member is a voter with a leader.
+fn run(observed: &Observed, plan: u64, now: Time) -> Option<Run> {
+    let status = observed.local.fresh(now).filter(|status| !status.learner)?;
+    Some(Run {
+        identity: status.identity,
+        plan,
+        leader: status.leader?,
+        has_resumed: observed.first_start.is_none(),
+    })
 }

@@ -1,15 +1,19 @@
-//! When the revisions are compared, and how long a difference counts. No I/O and no clock.
+//! When the members' data is compared. No I/O and no clock.
 
 use std::time::Duration;
 
-use muster_api::values::agreement::Agreement;
+use muster_membership::comparison::Verdict;
+use muster_membership::timing::TIME_TO_VERIFY;
 use muster_membership::{Identity, MemberId, Time};
 
-/// The time from a start or an election to the next comparison, in which members that start together get ready.
+/// The time from a promotion or an election to the next comparison, in which members that start together get ready.
 const FIRST_DELAY: Duration = Duration::from_secs(15);
-/// The interval between comparisons. It doubles after each agreement, because heavy writes can hide a difference for a while.
+/// The interval after an agreement. It doubles with each, because heavy writes can hide a difference for a while.
 const SHORTEST_INTERVAL: Duration = Duration::from_secs(30);
 const LONGEST_INTERVAL: Duration = Duration::from_secs(900);
+/// The interval after any other result, which doubles too.
+const SHORTEST_RETRY: Duration = Duration::from_millis(250);
+const LONGEST_RETRY: Duration = Duration::from_secs(16);
 
 /// One run of the local etcd under one leader. Restored volumes mean a new run, or a new leader if they are the others'.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,75 +22,89 @@ pub(super) struct Run {
     /// The number of the launcher's start order.
     pub(super) plan: u64,
     pub(super) leader: MemberId,
-}
-
-/// The result of comparing a member with the other voters.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Verdict {
-    pub(super) identity: Identity,
-    pub(super) agreement: Agreement,
-    /// The highest revision of any member.
-    pub(super) revision: i64,
-    /// The number of voters, and of those that have other data.
-    pub(super) voters: usize,
-    pub(super) differing: usize,
+    /// False if this etcd has just got its data from the leader.
+    pub(super) has_resumed: bool,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct State {
+pub(super) struct Schedule {
     run: Option<Run>,
     due: Option<Time>,
+    began: Option<Time>,
     interval: Duration,
-    difference: Option<Verdict>,
+    retry: Duration,
+    /// When this run was first seen, from its resumption until its first verdict.
+    unverified_since: Option<Time>,
+    /// The revision of a compaction whose hash was not that of a majority.
+    suspect_at: Option<i64>,
 }
 
-impl State {
-    /// Whether to begin a comparison now. If that gives no verdict, the next is due soon.
-    pub(super) fn begins(&mut self, run: Run, now: Time) -> bool {
-        if self.run != Some(run) {
-            self.run = Some(run);
-            self.interval = SHORTEST_INTERVAL;
-            // Frequent elections must not postpone it for ever.
-            let soon = now.after(FIRST_DELAY);
-            self.due = Some(self.due.map_or(soon, |due| due.min(soon)));
+impl Schedule {
+    /// Records the reasons to compare: a new `run`, a compaction's hash that is `suspect_at` some revision, or the member's claim of a
+    /// turn to set its data aside.
+    pub(super) fn note(&mut self, run: Run, suspect_at: Option<i64>, claimed_at: Option<Time>, now: Time) {
+        let is_new_process = self.run.is_none_or(|known| known.plan != run.plan);
+        if is_new_process {
+            self.unverified_since = run.has_resumed.then_some(now);
         }
-        let is_due = self.difference.is_none() && self.due <= Some(now);
+        if is_new_process || self.run.is_some_and(|known| known.leader != run.leader) {
+            self.interval = SHORTEST_INTERVAL;
+            self.retry = SHORTEST_RETRY;
+            self.bring_forward(now.after(FIRST_DELAY));
+        }
+        let is_newly_suspect = suspect_at.is_some() && suspect_at != self.suspect_at;
+        if (is_new_process && run.has_resumed) || is_newly_suspect {
+            self.bring_forward(now);
+        }
+        if let Some(claimed_at) = claimed_at.filter(|at| Some(*at) >= self.began) {
+            self.bring_forward(claimed_at.after(Duration::from_millis(1)));
+        }
+        self.run = Some(run);
+        self.suspect_at = suspect_at;
+    }
+
+    /// Frequent elections must not postpone a comparison for ever.
+    fn bring_forward(&mut self, to: Time) {
+        self.due = Some(self.due.map_or(to, |due| due.min(to)));
+    }
+
+    /// Whether to begin a comparison now.
+    pub(super) fn begins(&mut self, now: Time) -> bool {
+        let is_due = self.due.is_some_and(|due| due <= now);
         if is_due {
-            self.due = Some(now.after(SHORTEST_INTERVAL));
+            // The verdict sets the time again, unless the comparison is canceled.
+            self.due = Some(now.after(LONGEST_RETRY));
+            self.began = Some(now);
         }
         is_due
     }
 
-    pub(super) fn note_verdict(&mut self, verdict: Verdict, now: Time) {
-        match verdict.agreement {
-            Agreement::Differs => self.difference = Some(verdict),
-            Agreement::Agrees => {
-                self.due = Some(now.after(self.interval));
-                self.interval = (self.interval * 2).min(LONGEST_INTERVAL);
-            }
+    pub(super) fn note_verdict(&mut self, verdict: &Verdict, now: Time) {
+        if *verdict != Verdict::Open {
+            self.unverified_since = None;
+        }
+        if *verdict == Verdict::Agrees {
+            self.due = Some(now.after(self.interval));
+            self.interval = (self.interval * 2).min(LONGEST_INTERVAL);
+            self.retry = SHORTEST_RETRY;
+        } else {
+            self.due = Some(now.after(self.retry));
+            self.retry = (self.retry * 2).min(LONGEST_RETRY);
         }
     }
 
-    /// Ends a difference if the volume has another `member`, or if the hashes agree at a later revision.
-    pub(super) fn note_data(&mut self, member: Option<Identity>, hashes_agree_at: Option<i64>) {
-        let Some(difference) = self.difference else { return };
-        let is_replaced = member.is_some_and(|member| member != difference.identity);
-        if is_replaced || hashes_agree_at > Some(difference.revision) {
-            *self = Self::default();
-        }
+    pub(super) fn due(&self) -> Option<Time> {
+        self.due
     }
 
-    /// Ends a tie, in which half of the voters had other data, once there is another number of `voters`. Otherwise the half that is now the
-    /// majority would count as differing, and the other could not be replaced.
-    pub(super) fn note_voters(&mut self, voters: usize) {
-        let is_broken_tie = |found: Verdict| 2 * found.differing == found.voters && voters != found.voters;
-        if self.difference.is_some_and(is_broken_tie) {
-            *self = Self::default();
-        }
+    /// Whether the next comparison must find copies that differ at equal revisions.
+    pub(super) fn needs_hashes(&self) -> bool {
+        self.unverified_since.is_some() || self.suspect_at.is_some()
     }
 
-    pub(super) fn differs_at(&self) -> Option<i64> {
-        self.difference.map(|difference| difference.revision)
+    pub(super) fn is_unverified(&self, now: Time) -> bool {
+        self.unverified_since
+            .is_some_and(|since| now.since(since) < TIME_TO_VERIFY)
     }
 }
 
@@ -96,95 +114,76 @@ mod tests {
 
     use super::*;
 
-    fn identity(member: u64) -> Identity {
-        Identity {
-            member: MemberId(member),
-            cluster: ClusterId(9),
-        }
-    }
-
-    fn run(plan: u64, leader: u64) -> Run {
+    fn run(plan: u64, leader: u64, has_resumed: bool) -> Run {
         Run {
-            identity: identity(1),
+            identity: Identity {
+                member: MemberId(1),
+                cluster: ClusterId(9),
+            },
             plan,
             leader: MemberId(leader),
+            has_resumed,
         }
     }
 
-    fn verdict(agreement: Agreement) -> Verdict {
-        Verdict {
-            identity: identity(1),
-            agreement,
-            revision: 150,
-            voters: 3,
-            differing: 2,
-        }
-    }
-
-    /// The seconds at which comparisons begin, if each has this result.
-    fn comparisons(state: &mut State, seconds: u64, result: Option<Agreement>, run: fn(u64) -> Run) -> Vec<u64> {
-        let mut begun = Vec::new();
-        for second in 0..seconds {
+    /// The seconds at which comparisons begin, if each has this verdict.
+    fn comparisons(seconds: u64, verdict: &Verdict, run: fn(u64) -> Run) -> Vec<u64> {
+        let mut schedule = Schedule::default();
+        let begins = |second: &u64| {
             let now = Time(second * 1_000);
-            if state.begins(run(second), now) {
-                begun.push(second);
-                if let Some(agreement) = result {
-                    state.note_verdict(verdict(agreement), now);
-                }
+            schedule.note(run(*second), None, None, now);
+            let begins = schedule.begins(now);
+            if begins {
+                schedule.note_verdict(verdict, now);
             }
-        }
-        begun
+            begins
+        };
+        (0..seconds).filter(begins).collect()
     }
 
     #[test]
     fn comparisons_get_rare_only_while_the_member_agrees() {
-        let steady = |seconds, result| comparisons(&mut State::default(), seconds, result, |_| run(1, 1));
-        assert_eq!(
-            steady(3_000, Some(Agreement::Agrees)),
-            [15, 45, 105, 225, 465, 945, 1_845, 2_745]
-        );
-        assert_eq!(steady(120, None), [15, 45, 75, 105]);
+        let joined = comparisons(3_000, &Verdict::Agrees, |_| run(1, 1, false));
+        assert_eq!(joined, [15, 45, 105, 225, 465, 945, 1_845, 2_745]);
+        let resumed = comparisons(60, &Verdict::Open, |_| run(1, 1, true));
+        assert_eq!(resumed, [0, 1, 2, 3, 5, 9, 17, 33, 49]);
     }
 
     #[test]
     fn a_restart_or_an_election_brings_the_next_comparison_forward() {
-        let agreeing = |seconds, run| comparisons(&mut State::default(), seconds, Some(Agreement::Agrees), run);
-        assert_eq!(agreeing(1_100, |second| run(second / 1_000, 1))[6..], [1_015, 1_045]);
-        assert_eq!(agreeing(1_100, |second| run(1, second / 1_000))[6..], [1_015, 1_045]);
-        assert_eq!(agreeing(40, |second| run(1, second / 5)), [15, 35]);
+        let agreeing = |seconds, run| comparisons(seconds, &Verdict::Agrees, run);
+        assert_eq!(
+            agreeing(1_050, |second| run(second / 1_000, 1, true))[6..],
+            [1_000, 1_030]
+        );
+        assert_eq!(
+            agreeing(1_050, |second| run(1, second / 1_000, true))[6..],
+            [1_015, 1_045]
+        );
+        assert_eq!(agreeing(40, |second| run(1, second / 5, false)), [15, 35]);
     }
 
     #[test]
-    fn only_a_new_member_or_a_later_hash_ends_a_difference() {
-        for (member, hashes_agree_at, differs_at) in [
-            (Some(1), None, Some(150)),
-            (None, None, Some(150)),
-            (Some(1), Some(150), Some(150)),
-            (Some(1), Some(151), None),
-            (Some(2), None, None),
-        ] {
-            let mut state = State::default();
-            let begun = comparisons(&mut state, 3_000, Some(Agreement::Differs), |second| {
-                run(second / 100, 1)
+    fn a_resumed_member_is_hashed_until_its_verdict_but_unverified_only_briefly() {
+        let mut schedule = Schedule::default();
+        schedule.note(run(1, 1, true), None, None, Time(0));
+        schedule.note_verdict(&Verdict::Open, Time(100));
+        assert!(schedule.is_unverified(Time(4_999)) && !schedule.is_unverified(Time(5_000)));
+        assert!(schedule.needs_hashes());
+        schedule.note_verdict(&Verdict::Agrees, Time(200));
+        assert!(!schedule.is_unverified(Time(200)) && !schedule.needs_hashes());
+    }
+
+    #[test]
+    fn a_suspect_hash_or_a_claim_gets_one_comparison_at_once() {
+        for (suspect_at, claimed_at) in [(Some(7), None), (None, Some(Time(999)))] {
+            let mut schedule = Schedule::default();
+            let begins = [1_000, 2_000].map(|millis| {
+                schedule.note(run(1, 1, false), suspect_at, claimed_at, Time(millis));
+                schedule.begins(Time(millis))
             });
-            assert_eq!(begun, [15], "a lucky comparison must not follow");
-            state.note_data(member.map(identity), hashes_agree_at);
-            assert_eq!(state.differs_at(), differs_at, "{member:?}, {hashes_agree_at:?}");
-        }
-    }
-
-    #[test]
-    fn another_number_of_voters_ends_only_a_tie() {
-        for (voters, differing, voters_now, differs) in [(2, 1, 2, true), (2, 1, 3, false), (3, 2, 4, true)] {
-            let mut state = State::default();
-            let found = Verdict {
-                voters,
-                differing,
-                ..verdict(Agreement::Differs)
-            };
-            state.note_verdict(found, Time(0));
-            state.note_voters(voters_now);
-            assert_eq!(state.differs_at().is_some(), differs, "{found:?}, {voters_now}");
+            assert_eq!(begins, [true, false]);
+            assert_eq!(schedule.needs_hashes(), suspect_at.is_some());
         }
     }
 }

@@ -157,6 +157,8 @@ impl World {
             let in_record = !self.record.formed && volume.claim == self.record.cluster;
             let claims = volume.claim > 0 && (volume.claim != self.record.abandoned || in_record);
             let report = AgentReport {
+                unverified: false,
+                outvoted: false,
                 busy: false,
                 has_data: volume.data > 0 || claims,
                 snapshot_bytes: 0,

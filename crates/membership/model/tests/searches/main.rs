@@ -2,6 +2,7 @@
 
 mod healing;
 mod model;
+mod other_data;
 mod recovery;
 mod rollback;
 mod turns;

@@ -78,6 +78,15 @@ fn standing(birth: &Birth) -> Option<&RollbackRequest> {
     request.filter(|request| serves && birth.cluster == Some(request.cluster) && !request.expired)
 }
 
+/// Whether a rollback is requested and has not failed, or is switching.
+pub(crate) fn is_under_way(birth: &Birth) -> bool {
+    let progress = birth.rollback.progress.as_ref();
+    let has_failed = |request: &RollbackRequest| {
+        progress.is_some_and(|progress| progress.id == request.id && progress.state == RollbackState::Failed)
+    };
+    switching(birth).is_some() || standing(birth).is_some_and(|request| !has_failed(request))
+}
+
 fn switching(birth: &Birth) -> Option<&RollbackProgress> {
     let progress = birth.rollback.progress.as_ref();
     progress.filter(|progress| progress.state == RollbackState::Switching)

@@ -437,6 +437,7 @@ fn witness(id: u64, leader: u64, term: u64, voters: u64) -> Witness {
         applied: id,
     };
     Witness {
+        outvoted: false,
         list: MemberList {
             cluster: ClusterId(9),
             members: (1..=voters).map(|id| (MemberId(id), voter.clone())).collect(),

@@ -55,11 +55,12 @@ impl Observed {
 
     /// Like [`Self::live`], but a member of a wanted seat does not count toward the quorum if it is about to stop
     /// for a while. A member of an unwanted seat still counts, because its own removal gets a
-    /// quorum check.
+    /// quorum check. An outvoted member never counts, because it is about to set its data aside.
     #[must_use]
     pub(crate) fn staying(&self, list: &MemberList, wanted: Wanted, now: Time) -> Live {
         self.live_without(list, now, |seat| {
-            wanted.wants(seat) && self.stop_of(seat, now) != Stop::Unplanned
+            let stops = wanted.wants(seat) && self.stop_of(seat, now) != Stop::Unplanned;
+            stops || self.is_outvoted(seat, now)
         })
     }
 
@@ -80,6 +81,11 @@ impl Observed {
     /// The fresh report of another seat's agent.
     pub(crate) fn report_of(&self, seat: Seat, now: Time) -> Option<&AgentReport> {
         self.peers.fresh(now)?.get(&seat)?.agent.fresh(now)
+    }
+
+    /// Whether the agent of another seat reports that a majority of the voters has other data than its member.
+    pub(crate) fn is_outvoted(&self, seat: Seat, now: Time) -> bool {
+        self.report_of(seat, now).is_some_and(|report| report.outvoted)
     }
 
     /// Whether a fresh read shows that `seat` has no pod.

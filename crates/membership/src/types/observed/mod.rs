@@ -2,8 +2,10 @@
 
 mod deletion;
 mod demand;
+mod difference;
 mod live;
 mod members;
+mod peer;
 mod reading;
 mod rollback;
 
@@ -13,8 +15,10 @@ use std::time::Duration;
 pub use deletion::{Absence, Defragmentation, Deletion, Stop};
 pub(crate) use demand::Demand;
 pub use demand::{Order, Wanted, Workload};
+pub use difference::{Difference, Repair};
 pub use live::Live;
 pub use members::{Member, MemberList};
+pub use peer::{AgentReport, Peer};
 pub use reading::{Freshness, Reading, Unread};
 pub use rollback::{Preparation, Prepared, Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState};
 
@@ -87,7 +91,7 @@ pub struct Disk {
     pub tombstone: Option<Identity>,
     /// The volume's ID before it released its bootstrap claim.
     pub former_name: Option<String>,
-    /// Whether data on this volume was already archived as corrupt, which is done only once.
+    /// Whether data on this volume was already archived as corrupt or as differing, which is done only once.
     pub corrupt_before: bool,
     /// The cluster for which this volume has claimed the birth record.
     pub claimed: Option<ClusterId>,
@@ -202,47 +206,6 @@ pub struct EtcdStatus {
     pub applied: u64,
 }
 
-/// What another seat's agent reports about itself.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub struct AgentReport {
-    /// Whether its volume holds data, or is bound to a member.
-    pub has_data: bool,
-    /// The size of its snapshot and WAL files, unless its etcd is known to be a voter. This shows the progress of a
-    /// learner that is receiving a snapshot and responds to no requests.
-    pub snapshot_bytes: u64,
-    /// The number of learners added for its seat since it last voted. Each gets twice the timeout of the one before.
-    pub join_attempts: u32,
-    /// Whether it has recently failed to reach the API server, and so cannot be the fallback agent.
-    pub cut_off: bool,
-    /// The number of learner slots of its etcd, or 0 if that is not known yet.
-    pub learner_places: u32,
-    /// Whether the cluster version excludes etcd 3.5 members. A new member takes some seconds to learn that.
-    pub beyond_3_5: bool,
-    /// Whether a downgrade of the cluster is enabled.
-    pub downgrades: bool,
-    /// The last revision in its data, if that came from another cluster and may be adopted.
-    pub foreign_revision: Option<u64>,
-    /// Its uptime, which stands for the age of its pod. An agent of an earlier release does not report it.
-    pub uptime_seconds: Option<u64>,
-    /// Whether its disk is slow, so that leadership should go to another member.
-    pub slow_disk: bool,
-    /// Whether its etcd is about to stop.
-    pub stop: Stop,
-    /// Whether its etcd is [busy](crate::busy), and so will serve again by itself.
-    pub busy: bool,
-}
-
-/// Another seat's pod.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub struct Peer {
-    /// Whether it is terminating.
-    pub terminating: bool,
-    /// Its etcd's Status.
-    pub etcd: Reading<EtcdStatus>,
-    /// Its agent's report.
-    pub agent: Reading<AgentReport>,
-}
-
 /// This pod's own entry in the EndpointSlices.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Endpoint {
@@ -334,6 +297,10 @@ pub struct Observed {
     pub disk: Disk,
     /// Whether writes to the volume have [stalled](crate::sickness::Finding::DiskStalled).
     pub disk_hangs: bool,
+    /// The finding that the local member has other data than a majority.
+    pub difference: Option<Difference>,
+    /// Whether it may then set that data aside.
+    pub repair: Repair,
     /// The etcd container.
     pub launcher: Launcher,
     /// Whether the launcher has reported that etcd's image has no `etcdutl`.
@@ -451,6 +418,8 @@ impl Observed {
             disk: Disk::default(),
             launcher: Launcher::Absent,
             disk_hangs: false,
+            difference: None,
+            repair: Repair::Allowed,
             lacks_etcdutl: false,
             lacks_password: false,
             drained: false,

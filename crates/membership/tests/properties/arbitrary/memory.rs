@@ -48,6 +48,9 @@ pub(crate) fn memory() -> impl Strategy<Value = Memory> {
         Memory {
             leaving_since: c.rarely(6).then(|| c.since()),
             switch: None,
+            outvoted_since: None,
+            transfer_attempts: None,
+            repair_turn: None,
             turn: c.turn(),
             draining_since: None,
             ended_to_leave: c.rarely(6),

@@ -28,6 +28,8 @@ impl Choices<'_> {
 
     pub(super) fn report(&mut self) -> AgentReport {
         AgentReport {
+            unverified: false,
+            outvoted: false,
             has_data: !self.young && self.rarely(3),
             snapshot_bytes: self.up_to(3).into(),
             join_attempts: self.up_to(9).into(),

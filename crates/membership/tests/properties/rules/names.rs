@@ -50,6 +50,8 @@ pub(crate) fn name(action: &Action) -> &'static str {
         Action::BeginRecovery => "BeginRecovery",
         Action::ClaimBirth { .. } => "ClaimBirth",
         Action::ClaimRecovery { .. } => "ClaimRecovery",
+        Action::StopToRejoin => "StopToRejoin",
+        Action::Archive(ArchiveReason::Differs) => "Archive differs",
         Action::RestartWithoutClients => "RestartWithoutClients",
         Action::End => "End",
         Action::EndForSuccessor => "EndForSuccessor",

@@ -2,6 +2,7 @@
 
 use muster_api::Reason;
 use muster_api::crd::compaction::has_default_compaction;
+use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_api::crd::status::{Quorum, Role, SeatStatus};
 use muster_api::values::version::Version;
 
@@ -139,6 +140,11 @@ impl HealthInput<'_> {
         let can_spare = is_quorum && (down.is_empty() || self.is_raised("CORRUPT"));
         let step = if rollback::progress(self.status).is_some() {
             "The rollback replaces the data of all members.".to_owned()
+        } else if let Some(seat) = self.repairing_seat() {
+            return Some(format!(
+                "The data of {listed} differs from the majority's. {}: {}",
+                seat.name, seat.why
+            ));
         } else if !can_spare && down.is_empty() {
             "It can be replaced once the joining members vote.".to_owned()
         } else if !can_spare {
@@ -157,6 +163,15 @@ impl HealthInput<'_> {
             "The data of {listed} differs from the majority's, up to revision {revision}, so reads may return wrong \
              results. {step}"
         ))
+    }
+
+    /// The first seat whose agent deals with its member's other data by itself. Its message says what is left to do, if anything.
+    fn repairing_seat(&self) -> Option<&SeatStatus> {
+        if self.cluster.spec.sick_member_policy == Some(SickMemberPolicy::Report) || self.is_raised("CORRUPT") {
+            return None;
+        }
+        self.current_seats()
+            .find(|seat| seat.differs_at.is_some() && seat.reason == Reason::MembersDiffer.name())
     }
 
     /// What the leader's agent says about the database.

@@ -1,0 +1,42 @@
+//! The lines about a member with other data.
+//!
+//! ```text
+//! differs: from a1 a2 | from a1 a2, proven | without a majority | no      `proven` by a comparison that began now
+//! repair: allowed | forbidden | no space
+//! pod 0: …, outvoted | unverified
+//! ```
+
+use std::collections::BTreeSet;
+
+use muster_membership::{Difference, MemberId, Observed, Repair, Time};
+
+use super::parse::id;
+
+/// Applies one line.
+pub(super) fn change(o: &mut Observed, key: &str, value: &str, now: Time) -> Result<(), String> {
+    if key == "repair" {
+        o.repair = match value {
+            "allowed" => Repair::Allowed,
+            "forbidden" => Repair::Forbidden,
+            "no space" => Repair::NoSpace,
+            _ => return Err(format!("a repair cannot be `{value}`")),
+        };
+        return Ok(());
+    }
+    let members = value
+        .trim_end_matches(", proven")
+        .strip_prefix("from ")
+        .unwrap_or_default();
+    let majority = members.split_whitespace().map(|member| id(member).map(MemberId));
+    let majority: BTreeSet<_> = majority.collect::<Result<_, _>>()?;
+    let difference = Difference {
+        identity: o.disk.wal.ok_or("`volume` comes first")?,
+        revision: 150,
+        from: majority.clone(),
+        by_hash: false,
+        majority,
+        proven_at: value.ends_with(", proven").then_some(now),
+    };
+    o.difference = (value != "no").then_some(difference);
+    Ok(())
+}
