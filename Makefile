@@ -334,7 +334,7 @@ guest-test: ## test demo, e2e and clean-up with CONTEXT, on a new test cluster w
 	@tests/deploy/release/guest.sh
 
 .PHONY: skew
-skew: ## test the upgrade from each released commit, and mix its operator and agents with this work tree's (BASE=commit)
+skew: ## test the upgrade from each released commit, and mix its operator and agents with this work tree's (BASE=commit SCENARIO=)
 	$(call say,skew: $(or $(BASE),each released commit))
 	@hack/skew.sh $(if $(filter 0,$(TLS)),--plain) $(BASE)
 

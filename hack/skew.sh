@@ -6,7 +6,7 @@
 # Each is upgraded from, with clusters that it made. Operator and agents are also mixed, and the operator is rolled back, with
 # each commit that has the present StatefulSet selector. With --plain the clusters of that part have no TLS. A commit with
 # continuous backup also has its timelines, login tokens and revisions upgraded, and one with the etcd chart a release of that,
-# with a password and snapshots if the chart has them.
+# with a password and snapshots if the chart has them. SCENARIO names other scenarios to run with each commit.
 set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -29,6 +29,7 @@ for commit in "${commits[@]}"; do
 		grep -q 'revisionScale:' "$built/deploy/crd.yaml" || scenarios+=(skew-ignored)
 	fi
 	if [[ -d $built/deploy/etcd-chart ]]; then hack/helm.sh >/dev/null && scenarios+=(skew-chart); fi
+	[[ -z ${SCENARIO:-} ]] || IFS=, read -ra scenarios <<<"$SCENARIO"
 	say "$commit: ${scenarios[*]}"
 	MUSTER_EARLIER_RELEASE=$(<"$built/version")
 	export MUSTER_EARLIER_RELEASE MUSTER_EARLIER_DEPLOY=$built/deploy

@@ -1,4 +1,4 @@
-//! Fails a run in which Muster has reported other data or an unusable certificate, unless the scenario caused that.
+//! Fails a run in which Muster has reported other data, set data aside for that, or reported an unusable certificate, unless the scenario caused that.
 
 use anyhow::Result;
 use k8s_openapi::api::core::v1::Event;
@@ -19,14 +19,23 @@ pub(crate) async fn recorded(cx: &Ctx, reason: Reason) -> Result<Vec<String>> {
 /// A problem for each false alarm so far.
 pub(crate) async fn find(cx: &Ctx) -> Vec<String> {
     let mut problems = Vec::new();
-    for reason in [Reason::MembersDiffer, Reason::CertificateUnusable] {
-        if cx.has_caused(reason) {
+    for (reason, words, cause) in [
+        (Reason::MembersDiffer, "", Reason::MembersDiffer),
+        (
+            Reason::DataSetAside,
+            "differed from the majority",
+            Reason::MembersDiffer,
+        ),
+        (Reason::CertificateUnusable, "", Reason::CertificateUnusable),
+    ] {
+        if cx.has_caused(cause) {
             continue;
         }
         match recorded(cx, reason).await {
             Ok(notes) => problems.extend(
                 notes
                     .iter()
+                    .filter(|note| note.contains(words))
                     .map(|note| format!("false alarm {}: {note}", reason.name())),
             ),
             Err(error) => problems.push(format!("cannot look for false alarms: {error:#}")),

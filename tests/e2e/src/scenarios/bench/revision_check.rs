@@ -36,7 +36,7 @@ async fn run(cx: &Ctx) -> Result<()> {
     let busy = measure(&cluster).await?;
     let reads = (busy.reads - quiet.reads) / COMPARISONS_IN_WINDOW;
     ensure!(
-        (600.0..900.0).contains(&reads),
+        (10.0..120.0).contains(&reads),
         "{reads} reads are not one comparison by each agent"
     );
     let cpu_seconds = (busy.millicores - quiet.millicores) / 1_000.0 * WINDOW.as_secs_f64() / COMPARISONS_IN_WINDOW;

@@ -9,17 +9,18 @@ use tokio::time::sleep;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::many_keys::{fill, metric};
 use crate::scenarios::shared::plugin::Plugin;
-use crate::scenarios::shared::steps::{etcd_of, revision};
+use crate::scenarios::shared::steps::{etcd_of, patch, revision};
 use crate::wait::{secs, until};
 
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "wrong-data",
-        "a byte of a member's database changes: the status names the member, which is replaced, and all data are as written",
+        "a byte of a member's database changes: the member replaces itself after the next compaction, and all data are as written",
         wrong_data
     )
     .every_version()
@@ -56,7 +57,11 @@ async fn wrong_data(cx: &Ctx) -> Result<()> {
 
 async fn wrong_data_large(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
-    cluster.create(3).await?;
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["sickMemberPolicy"] = "Report".into();
+    cx.kubectl.apply(&manifest).await?;
+    let before = cluster.converged(3, secs(180)).await?;
+    cluster.put_data("before").await?;
     fill(&cluster, "/live/", 4_000, 10_000).await?;
     let leader = cluster.leader().await?;
     let liar = (leader + 1) % 3;
@@ -75,7 +80,8 @@ async fn wrong_data_large(cx: &Ctx) -> Result<()> {
         let computed = metric(&pod.ip.context("no address")?, COMPUTED_HASHES).await?;
         ensure!(computed == 0.0, "{} has computed {computed} hashes", pod.name);
     }
-    Ok(())
+    patch(&cluster, &serde_json::json!({ "sickMemberPolicy": "Restart" })).await?;
+    has_new_member(&cluster, &before, liar).await
 }
 
 async fn corrupt_alarm(cx: &Ctx) -> Result<()> {
@@ -101,16 +107,22 @@ async fn replaced(cx: &Ctx, etcd_checks: bool) -> Result<()> {
     write_and_falsify(&cluster, &leader, liar, etcd_checks).await?;
     if etcd_checks {
         alarm(&plugin, &leader).await?;
+        is_named(&cluster, &name).await?;
+        for seat in (0..3).filter(|seat| *seat != liar) {
+            let status = cluster.seat_status(seat).await?;
+            ensure!(status["differsAt"].is_null(), "{status}");
+        }
+        plugin.tell(&format!("replace demo {liar} --yes")).await?;
     } else {
         compact(&cluster, &leader).await?;
     }
-    is_named(&cluster, &name).await?;
-    for seat in (0..3).filter(|seat| *seat != liar) {
-        let status = cluster.seat_status(seat).await?;
-        ensure!(status["differsAt"].is_null(), "{status}");
-    }
-    plugin.tell(&format!("replace demo {liar} --yes")).await?;
-    let after = until("another member on that seat", secs(120), async || {
+    has_new_member(&cluster, &before, liar).await
+}
+
+/// Waits until the seat `liar` has another member, with the data as it was written.
+async fn has_new_member(cluster: &Cluster<'_>, before: &Settled, liar: u32) -> Result<()> {
+    let (cx, name) = (cluster.cx, cluster.seat(liar));
+    let after = until("another member on that seat", secs(240), async || {
         let after = cluster.converged(3, secs(5)).await?;
         ensure!(
             after.members.get(&name) != before.members.get(&name),

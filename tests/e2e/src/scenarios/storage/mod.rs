@@ -1,6 +1,7 @@
 //! Volumes and the data on them: retention, loss, growth, copies, the quota and corruption.
 
 mod copied_volumes;
+mod copies;
 mod data_protection;
 mod deleted_pvc;
 mod early_compaction;
@@ -10,6 +11,7 @@ mod full_database;
 mod inconsistent_data;
 mod long_defragmentation;
 mod lost_volumes;
+mod other_data;
 mod pvc_retention;
 mod quota_and_defragmentation;
 mod uneven_copies;
@@ -24,6 +26,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     pvc_retention::SCENARIOS,
     copied_volumes::SCENARIOS,
     uneven_copies::SCENARIOS,
+    other_data::SCENARIOS,
     quota_and_defragmentation::SCENARIOS,
     early_compaction::SCENARIOS,
     full_database::SCENARIOS,

@@ -6,6 +6,7 @@ mod from_release;
 mod ignored_fields;
 mod minor_upgrades;
 mod pod_template;
+mod restart_cost;
 mod stored_formats;
 mod version_skew;
 
@@ -17,6 +18,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     etcd_versions::SCENARIOS,
     minor_upgrades::SCENARIOS,
     version_skew::SCENARIOS,
+    restart_cost::SCENARIOS,
     from_release::SCENARIOS,
     stored_formats::SCENARIOS,
     ignored_fields::SCENARIOS,
