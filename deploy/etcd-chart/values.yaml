@@ -47,7 +47,7 @@ earlyCompaction: true
 # Standard, or Assisted for leader changes that fail no write. Read docs/guides/leader-changes.md first.
 leaderChange: Standard
 
-# Restart restarts a member that cannot serve beside a quorum, so that its clients reconnect. Report only reports it.
+# Restart restarts a member that cannot serve beside a quorum, so that its clients reconnect. It also replaces a member with other data than the majority. Report does neither.
 sickMemberPolicy: Restart
 
 # Log level of etcd. Empty means info.
