@@ -5221,10 +5221,11 @@ spec:
                 type: object
               sickMemberPolicy:
                 description: |-
-                  What an agent does when its member cannot serve while a quorum of the others does.
-                  With Restart, it restarts etcd once, so that the clients reconnect to other members.
-                  With Report, only the status shows it. No member is removed. Changing this replaces
-                  no pods. See docs/guides/sick-members.md. Default: Restart.
+                  What an agent does when its member cannot serve while a quorum of the others does,
+                  or has other data than a majority. With Restart, it restarts etcd once, so that the
+                  clients reconnect to other members, and a member with other data sets that aside and
+                  rejoins. With Report, the pod only leaves the Service. Changing this replaces no
+                  pods. See docs/guides/sick-members.md. Default: Restart.
                 enum:
                 - Restart
                 - Report
@@ -11231,10 +11232,10 @@ spec:
             fieldRef:
               fieldPath: metadata.namespace
         - name: MUSTER_AGENT_IMAGE
-          value: registry.invalid/muster/agent:0.6.0
+          value: registry.invalid/muster/agent:0.7.0
         - name: MUSTER_BACKUP_IMAGE
-          value: registry.invalid/muster/backup:0.6.0
-        image: registry.invalid/muster/operator:0.6.0
+          value: registry.invalid/muster/backup:0.7.0
+        image: registry.invalid/muster/operator:0.7.0
         livenessProbe:
           failureThreshold: 6
           httpGet:

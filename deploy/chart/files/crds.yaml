@@ -5211,10 +5211,11 @@ spec:
                 type: object
               sickMemberPolicy:
                 description: |-
-                  What an agent does when its member cannot serve while a quorum of the others does.
-                  With Restart, it restarts etcd once, so that the clients reconnect to other members.
-                  With Report, only the status shows it. No member is removed. Changing this replaces
-                  no pods. See docs/guides/sick-members.md. Default: Restart.
+                  What an agent does when its member cannot serve while a quorum of the others does,
+                  or has other data than a majority. With Restart, it restarts etcd once, so that the
+                  clients reconnect to other members, and a member with other data sets that aside and
+                  rejoins. With Report, the pod only leaves the Service. Changing this replaces no
+                  pods. See docs/guides/sick-members.md. Default: Restart.
                 enum:
                 - Restart
                 - Report
