@@ -85,12 +85,11 @@ impl Executor {
             at: self.ctx.now(),
             stalled: false,
         });
-        let log_within = joins.then_some(WAL_CREATION_TIMEOUT);
         let mut order = StartOrder {
             plan: self.next_plan,
             args,
             data_dir,
-            log_within,
+            log_within: joins.then_some(WAL_CREATION_TIMEOUT),
             learner_places,
             restore,
             closed: Vec::new(),

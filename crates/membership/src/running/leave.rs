@@ -264,14 +264,7 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
     }
     let staying = observed.staying(members, wanted, now);
     if let Err(why) = quorum::may_remove(members, &staying, wanted, me) {
-        let mut seats = members.voters().filter_map(|(_, voter)| voter.seat);
-        return match seats.find(|seat| observed.is_outvoted(*seat, now)) {
-            Some(seat) => retry(
-                Reason::QuorumAtRisk,
-                format!("{why}; {seat} does not count, because its data differs"),
-            ),
-            None => retry(Reason::QuorumAtRisk, why),
-        };
+        return retry(Reason::QuorumAtRisk, naming_the_outvoted(why, observed, members, now));
     }
     if !member.learner && !is_drained(observed, now.since(memory.draining_since.unwrap_or(now))) {
         return wait(Reason::Leaving, "serving until Services stop sending new clients")
@@ -284,6 +277,15 @@ fn leave_now(observed: &Observed, status: &EtcdStatus, wanted: Wanted, memory: &
         && quorum::may_end(members, &staying, wanted, me);
     memory.ended_to_leave |= ends;
     remove_self(me, ends).reading(again)
+}
+
+/// Adds to a message about the quorum that a voter which responds does not count.
+fn naming_the_outvoted(why: String, observed: &Observed, members: &MemberList, now: Time) -> String {
+    let mut seats = members.voters().filter_map(|(_, voter)| voter.seat);
+    match seats.find(|seat| observed.is_outvoted(*seat, now)) {
+        Some(seat) => format!("{why}; {seat} does not count, because its data differs"),
+        None => why,
+    }
 }
 
 /// Removes this member. With `ends`, etcd first stops gracefully, because the removal would fail its in-flight

@@ -186,8 +186,8 @@ impl Scene {
             "too low" => o.limit_gap = parse::limit_gap(value),
             "time" => self.pass(value)?,
             _ if key.starts_with("elsewhere ") => {
-                let url = key.trim_start_matches("elsewhere ").to_owned();
-                o.elsewhere.insert(url, reading(value, status)?);
+                o.elsewhere
+                    .insert(key.replace("elsewhere ", ""), reading(value, status)?);
             }
             _ => {
                 let seat = key

@@ -37,6 +37,8 @@ pub(super) struct Schedule {
     unverified_since: Option<Time>,
     /// The revision of a compaction whose hash was not that of a majority.
     suspect_at: Option<i64>,
+    /// The same, when the last comparison began.
+    compared_suspicion: Option<i64>,
 }
 
 impl Schedule {
@@ -52,7 +54,7 @@ impl Schedule {
             self.retry = SHORTEST_RETRY;
             self.bring_forward(now.after(FIRST_DELAY));
         }
-        let is_newly_suspect = suspect_at.is_some() && suspect_at != self.suspect_at;
+        let is_newly_suspect = suspect_at.is_some() && suspect_at != self.compared_suspicion;
         if (is_new_process && run.has_resumed) || is_newly_suspect {
             self.bring_forward(now);
         }
@@ -75,6 +77,7 @@ impl Schedule {
             // The verdict sets the time again, unless the comparison is canceled.
             self.due = Some(now.after(LONGEST_RETRY));
             self.began = Some(now);
+            self.compared_suspicion = self.suspect_at;
         }
         is_due
     }

@@ -28,7 +28,8 @@ fn no_replacement_is_advised_for_a_member_that_replaces_itself() {
     seat.differs_at = Some(9);
     seat.reason = Reason::MembersDiffer.name().into();
     seat.why = "it will rejoin".into();
-    let message = case.assess().message;
+    let health = case.assess();
+    let message = &health.finding(DEGRADED).unwrap().message;
     assert!(
         message.ends_with("-1: it will rejoin") && !message.contains("replace"),
         "{message}"
