@@ -128,9 +128,7 @@ impl Scene {
 
     /// Applies one input line.
     pub(crate) fn change(&mut self, line: &str) -> Result<(), String> {
-        let (key, value) = line
-            .split_once(':')
-            .ok_or_else(|| format!("`{line}` is not `key: value`"))?;
+        let (key, value) = line.split_once(':').ok_or(format!("`{line}` is not `key: value`"))?;
         let value = value.trim();
         let o = &mut self.o;
         match key {
