@@ -141,10 +141,7 @@ impl HealthInput<'_> {
         let step = if rollback::progress(self.status).is_some() {
             "The rollback replaces the data of all members.".to_owned()
         } else if let Some(seat) = self.repairing_seat() {
-            return Some(format!(
-                "The data of {listed} differs from the majority's. {}: {}",
-                seat.name, seat.why
-            ));
+            return Some(format!("Member data is inconsistent. {}: {}", seat.name, seat.why));
         } else if !can_spare && down.is_empty() {
             "It can be replaced once the joining members vote.".to_owned()
         } else if !can_spare {
