@@ -172,6 +172,8 @@ enum Cause {
     StillMember,
     /// A rollback or a recovery is ordered.
     Superseded,
+    /// All pods would terminate, and no member can ever keep data without its pod.
+    Ephemeral,
 }
 
 /// How long a seat's volume exists if nothing deletes it.
@@ -295,10 +297,8 @@ impl Copies {
         };
         match act {
             Act::Resize { replicas, wanted } => {
-                // Hibernation is the documented way to discard ephemeral storage.
-                if !(self.ephemeral && replicas == 0) {
-                    self.may_lose(self.ending_with_pods(|seat| seat >= replicas && seat < self.replicas))?;
-                }
+                self.may_lose(self.ending_with_pods(|seat| seat >= replicas && seat < self.replicas))
+                    .map_err(|hold| self.of_resize(hold, replicas))?;
                 self.may_shrink(wanted.min(replicas))?;
                 permits.size = SizePermit(replicas);
             }
@@ -337,6 +337,14 @@ impl Copies {
     #[must_use]
     pub fn same_size(&self) -> SizePermit {
         SizePermit(self.replicas)
+    }
+
+    /// The hold of a change to `replicas`. Neither waiting nor more members let ephemeral storage hibernate.
+    fn of_resize(&self, mut hold: Hold, replicas: u32) -> Hold {
+        if self.ephemeral && replicas == 0 {
+            hold.cause = Cause::Ephemeral;
+        }
+        hold
     }
 
     fn pod_permit(&self, seat: u32) -> Option<Permit<Pod>> {

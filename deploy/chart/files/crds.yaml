@@ -5226,7 +5226,7 @@ spec:
                   Desired number of members, from 0 to 9. Prefer an odd number: an even number of
                   members tolerates no more failures than the odd number below it. Set to 0 to
                   hibernate the cluster: all pods terminate, no member is removed, and the data
-                  stays on the volumes.
+                  stays on the volumes. With ephemeral storage, the pods keep running instead.
                 format: int32
                 maximum: 9.0
                 minimum: 0.0

@@ -69,7 +69,7 @@ pub struct EtcdClusterSpec {
     /// Desired number of members, from 0 to 9. Prefer an odd number: an even number of
     /// members tolerates no more failures than the odd number below it. Set to 0 to
     /// hibernate the cluster: all pods terminate, no member is removed, and the data
-    /// stays on the volumes.
+    /// stays on the volumes. With ephemeral storage, the pods keep running instead.
     #[schemars(range(min = 0, max = MAX_SIZE))]
     #[x_kube(validation = rules::size())]
     pub size: i32,

@@ -28,19 +28,24 @@ impl Copies {
             Cause::Fragile => format!("the remaining members would depend on {pods}, whose storage is being deleted"),
             Cause::StillMember => format!("{pods} may still be a member"),
             Cause::Superseded => format!("a rollback or a recovery is in progress, and may need the data of {pods}"),
+            Cause::Ephemeral => "the storage is ephemeral, so the data would be lost with the pods".to_owned(),
         }
     }
 
     /// Whether the hold probably ends without a user, because members are only joining or restarting.
     #[must_use]
     pub fn ends_by_itself(&self, hold: &Hold) -> bool {
-        matches!(self.remedy(&hold.seats), Remedy::Wait)
+        hold.cause != Cause::Ephemeral && matches!(self.remedy(&hold.seats), Remedy::Wait)
     }
 
     /// How to continue safely or on purpose. `kubectl` makes a command of its arguments. If the safe way is a command,
     /// the message ends with it.
     #[must_use]
     pub fn advice(&self, hold: &Hold, kubectl: &dyn Fn(&str) -> String) -> String {
+        if hold.cause == Cause::Ephemeral {
+            let command = self.scale(self.replicas as usize, kubectl);
+            return format!("To discard the data, delete the EtcdCluster. To keep it, set the size back: {command}.");
+        }
         self.advice_for(&hold.seats, kubectl)
     }
 
@@ -79,10 +84,7 @@ impl Copies {
                 return format!("The other members have the data, so move {pod} to a new volume: {command}.");
             }
             Remedy::ScaleUp => {
-                let command = kubectl(&format!(
-                    "scale etcdcluster.etcd.etcd.io {} --replicas={SPARE_ONE}",
-                    self.names
-                ));
+                let command = self.scale(SPARE_ONE, kubectl);
                 format!("To keep it, scale up first, and back down once the pod is replaced: {command}.")
             }
             Remedy::Repair => {
@@ -99,6 +101,13 @@ impl Copies {
             "the pod"
         };
         format!("To discard that data, delete {what} yourself. {safe}")
+    }
+
+    fn scale(&self, size: usize, kubectl: &dyn Fn(&str) -> String) -> String {
+        kubectl(&format!(
+            "scale etcdcluster.etcd.etcd.io {} --replicas={size}",
+            self.names
+        ))
     }
 
     fn remedy(&self, seats: &[u32]) -> Remedy {

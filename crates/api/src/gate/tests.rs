@@ -162,7 +162,7 @@ proptest! {
                 4 => prop_assert!(world.attempt(Act::EndPod(number)) || !is_harmless),
                 5 => _ = world.attempt(Act::Replace(number)),
                 6 => prop_assert!(!world.attempt(Act::DeleteLeftover(number))),
-                _ => _ = !ephemeral && world.attempt(HIBERNATE),
+                _ => _ = world.attempt(HIBERNATE),
             }
             prop_assert!(world.is_quorum(|it| it.has_data), "{world:?}");
         }
@@ -180,11 +180,19 @@ fn a_scale_down_must_keep_a_quorum_on_pvcs_that_stay() {
 }
 
 #[test]
-fn hibernation_discards_ephemeral_storage_whatever_pvcs_have_its_names() {
-    let mut world = World::new(1, true);
-    world.places[0].pvc_terminating = true;
-    assert_eq!(world.copies().permit(HIBERNATE).unwrap().size.replicas(), 0);
-    assert_eq!(world.message(), None);
+fn ephemeral_storage_hibernates_only_without_data_whatever_pvcs_have_its_names() {
+    for size in [1, 3] {
+        let mut world = World::new(size, true);
+        world.places[0].pvc_terminating = true;
+        let mut copies = world.copies();
+        let hold = copies.permit(HIBERNATE).unwrap_err();
+        let advice = copies.advice(&hold, &str::to_owned);
+        assert!(advice.ends_with(&format!("db --replicas={size}.")), "{advice}");
+        assert!(!copies.ends_by_itself(&hold));
+        assert_eq!(world.message(), None);
+        copies.holders = Holders::None;
+        assert!(copies.permit(HIBERNATE).is_ok());
+    }
 }
 
 #[test]

@@ -144,11 +144,14 @@ impl Reachability {
             let message = format!("EtcdCluster {name} has spec.paused: true. The backup starts once it is resumed.");
             return closed(Reason::Paused, message);
         }
-        if cluster.spec.size == 0 {
+        let set = set.filter(|set| replicas(*set) > 0);
+        // Ephemeral storage keeps its pods at size 0, and needs its backups all the more.
+        let is_held = cluster.spec.storage.ephemeral.is_some() && set.is_some();
+        if cluster.spec.size == 0 && !is_held {
             let message = format!("EtcdCluster {name} is hibernated. The backup starts once it is scaled up.");
             return closed(Reason::Hibernated, message);
         }
-        match set.filter(|set| replicas(*set) > 0) {
+        match set {
             Some(set) => Self::Open(Box::new(Access::new(cluster, set))),
             None => {
                 let message = format!("EtcdCluster {name} has no pods yet. The backup starts once it does.");
@@ -187,6 +190,9 @@ mod tests {
         assert_eq!(reason(None, Some(&set)), "ClusterNotRunning");
         db.spec.size = 0;
         assert_eq!(reason(Some(&db), Some(&set)), "Hibernated");
+        db.spec.storage.ephemeral = serde_json::from_str("{}").unwrap();
+        assert_eq!(reason(Some(&db), Some(&set)), "open");
+        assert_eq!(reason(Some(&db), None), "Hibernated");
         db.spec.paused = true;
         assert_eq!(reason(Some(&db), Some(&set)), "Paused");
     }

@@ -1,8 +1,9 @@
-//! Neither a rollout on ephemeral storage nor the deletion of an EtcdCluster loses data or credentials by accident.
+//! Neither a rollout or hibernation on ephemeral storage nor the deletion of an EtcdCluster loses data or credentials by accident.
 
 use anyhow::{Result, ensure};
 use serde_json::json;
 
+use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::steps::{delete, keeps_its_pods, patch, ready, reason, run_offered};
@@ -14,7 +15,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "ephemeral-held",
-        "the only pod of an ephemeral cluster is not evicted for a new label; the command in the status rolls it out safely",
+        "the only pod of an ephemeral cluster is not evicted for a new label; the command in the status rolls it out safely; size 0 is held",
         ephemeral
     ),
     scenario!(
@@ -45,6 +46,12 @@ async fn ephemeral(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await?;
+    ready(&demo, 3).await?;
+    demo.ask_size(0, By::Scale).await?;
+    let held = reason(&demo, "Stalled", "ScaleDownHeld", 30).await?;
+    keeps_its_pods(&demo).await?;
+    cx.note(&held);
+    run_offered(cx, &held).await?;
     ensure!(
         ready(&demo, 3).await?["clusterID"] == before["clusterID"],
         "it is another cluster"
