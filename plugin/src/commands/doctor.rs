@@ -3,6 +3,7 @@
 mod catch_up;
 mod checks;
 mod services;
+mod snapshots;
 mod suggestions;
 mod zones;
 
@@ -57,6 +58,8 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> 
         let unreported = zones::unreported(kubernetes, &look).await;
         look.detail.conditions.extend(unreported);
         found = services::examine(kubernetes, &look).await;
+    } else {
+        found.extend(snapshots::examine(kubernetes, &look).await?);
     }
     found.extend(examine(&Examined {
         detail: &look.detail,

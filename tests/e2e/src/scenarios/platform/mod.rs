@@ -12,6 +12,7 @@ mod deleted_objects;
 mod diagnostics;
 mod etcd_chart;
 mod etcd_start_errors;
+mod failing_snapshots;
 mod foreign_objects;
 mod gitops;
 mod helm;
@@ -47,6 +48,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     etcd_start_errors::SCENARIOS,
     corrections::SCENARIOS,
     busy_node::SCENARIOS,
+    failing_snapshots::SCENARIOS,
     foreign_objects::SCENARIOS,
     connection_flood::SCENARIOS,
     deleted_objects::SCENARIOS,
