@@ -153,8 +153,8 @@ fn quorum_if_full(look: &ClusterLook) -> Option<Vec<String>> {
     let alarms = raised(&Vec::from_iter(seats.iter().filter_map(|seat| seat.etcd.as_ref())));
     let is_full = !alarms.is_empty() && alarms.iter().all(|alarm| alarm.kind == NOSPACE);
     let rolls_back = status.rollback.as_ref().is_some_and(|it| it.phase.is_under_way());
-    let serves = |seat: &&SeatLine| ensure_serving(&look.detail, |it| it.name == seat.name, true).is_ok();
-    let ready = Vec::from_iter(seats.iter().filter(serves).map(|seat| seat.name.clone()));
+    let names = seats.iter().map(|seat| seat.name.clone());
+    let ready = Vec::from_iter(names.filter(|name| serves(&look.detail, name)));
     let voters = status.members.iter().filter(|it| it.role != Role::Learner).count();
     (is_full && !rolls_back && 2 * ready.len() > voters).then_some(ready)
 }
@@ -239,7 +239,7 @@ pub(crate) fn ensure_whole(shown: &ClusterDetail) -> Result<()> {
 }
 
 /// The same for all seats but `spared`. If that one is down, scaling waits for its replacement, so only the `voters` count,
-/// whether or not they are wanted.
+/// whether or not they are wanted. A quorum of them is then enough: two members that are down would each wait for the other.
 ///
 /// # Errors
 /// The message names each unhealthy seat and the cause.
@@ -268,7 +268,16 @@ pub(crate) fn ensure_spare(shown: &ClusterDetail, spared: &str, voters: &[String
     let is_up = |seat: &SeatLine| seat.name == spared && seat.pod == "Ready" && !seat.disk_hangs();
     let only_voters = !voters.is_empty() && !shown.seats.iter().any(is_up);
     let counts = |seat: &SeatLine| seat.name != spared && (!only_voters || voters.contains(&seat.name));
+    let serving = voters.iter().filter(|name| *name != spared && serves(shown, name));
+    if only_voters && 2 * serving.count() > voters.len() {
+        return Ok(());
+    }
     ensure_serving(shown, counts, only_voters)
+}
+
+/// Whether the seat with this name has a ready voter that has caught up.
+pub(crate) fn serves(shown: &ClusterDetail, name: &str) -> bool {
+    shown.seats.iter().any(|seat| seat.name == name) && ensure_serving(shown, |seat| seat.name == name, true).is_ok()
 }
 
 fn ensure_serving(shown: &ClusterDetail, counts: impl Fn(&SeatLine) -> bool, may_be_unwanted: bool) -> Result<()> {
@@ -330,6 +339,23 @@ mod tests {
         (shown.seats[0].etcd, shown.seats[0].unanswered) = (None, Some("timed out".into()));
         let refusal = ensure_spare(&shown, "db-2", &[]).unwrap_err().to_string();
         assert!(refusal.contains("db-0 is not responding (timed out)"), "{refusal}");
+    }
+
+    #[test]
+    fn either_of_two_members_that_are_down_can_be_replaced_while_three_serve() {
+        let mut shown = detail_of(&healthy());
+        shown.cluster.size = 5;
+        for name in ["db-3", "db-4"] {
+            let mut seat = shown.seats[2].clone();
+            (seat.name, seat.pod) = (name.into(), "Running".into());
+            shown.seats.push(seat);
+        }
+        let voters: Vec<_> = shown.seats.iter().map(|seat| seat.name.clone()).collect();
+        let allowed =
+            |shown: &ClusterDetail| ["db-0", "db-3", "db-4"].map(|it| ensure_spare(shown, it, &voters).is_ok());
+        assert_eq!(allowed(&shown), [false, true, true]);
+        shown.seats[1].etcd = None;
+        assert_eq!(allowed(&shown), [false; 3]);
     }
 
     #[test]

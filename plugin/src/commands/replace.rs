@@ -14,7 +14,7 @@ use muster_api::crd::status::Role;
 use muster_api::gate::{Act, Holders, Permits};
 
 use self::order::Way;
-use super::defrag::{ensure_spare, ensure_whole, successor};
+use super::defrag::{ensure_spare, ensure_whole, serves, successor};
 use super::promote_leader::{hand_on, leader};
 use super::why::seat_name;
 use crate::confirm::confirm;
@@ -32,8 +32,8 @@ const REJOIN_TIMEOUT: Duration = Duration::from_secs(1_800);
 /// Replace a seat's volume and member
 ///
 /// Use this for a failing disk or a lost node, or to apply another size or class in spec.storage. The seat's data is deleted,
-/// and a new member replicates it from the others. All other members must be healthy: in a cluster of 3, another failure
-/// during the replacement loses the quorum. A seat whose PVC never got a volume can be replaced at any time.
+/// and a new member replicates it from the others. To replace a member that serves, all others must be healthy: in a cluster of 3,
+/// another failure during the replacement loses the quorum. For a member that is down, a quorum is enough. A seat whose PVC never got a volume can be replaced at any time.
 ///
 /// If the disk hangs, the node is down or the pod cannot be scheduled, the agents first remove the member, and the operator
 /// then deletes the PVC and the pod. See docs/guides/healing.md.
@@ -172,8 +172,12 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
     if outdated.is_some() {
         tell("The other seats keep their old volumes until you replace them, one at a time");
     }
+    let down = others_down(&look, &seat);
+    for other in &down {
+        tell(&next_replacement(&look, other));
+    }
     if arguments.wait {
-        wait_for_successor(kubernetes, name, &seat, member_of(&look.detail, &seat)).await?;
+        wait_for_successor(kubernetes, &look, &seat, down.is_empty()).await?;
         return print(&format!("{seat} has rejoined as a new member with a new volume.\n"));
     }
     print(&format!(
@@ -182,16 +186,39 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
     ))
 }
 
+/// The voters besides `seat` that do not serve.
+fn others_down(look: &ClusterLook, seat: &str) -> Vec<String> {
+    let mut down = voters(look);
+    down.retain(|other| other != seat && !serves(&look.detail, other));
+    down
+}
+
+fn next_replacement(look: &ClusterLook, other: &str) -> String {
+    format!(
+        "{other} does not serve either, and etcd may add no member while it is down. Unless it returns, run {}",
+        look.kubectl.muster(&format!("replace {} {other}", look.names))
+    )
+}
+
 fn member_of(shown: &ClusterDetail, seat: &str) -> Option<HexId> {
     shown.seats.iter().find(|line| line.name == seat)?.member_id
 }
 
-/// Waits until the seat has another member than the `old` one, and all members serve.
-async fn wait_for_successor(kubernetes: &ApiAccess, name: &str, seat: &str, old: Option<HexId>) -> Result<()> {
+/// Waits until the seat has another member than `before`, which serves. If the other members served then, all must serve.
+async fn wait_for_successor(
+    kubernetes: &ApiAccess,
+    before: &ClusterLook,
+    seat: &str,
+    others_served: bool,
+) -> Result<()> {
+    let (name, old) = (before.names.cluster(), member_of(&before.detail, seat));
     let why = kubernetes.kubectl.muster(&format!("why {name}"));
     tell(&format!("Waiting for {seat} to rejoin. {why} explains a delay"));
     let has_rejoined = |shown: &ClusterDetail| {
-        ensure_whole(shown)?;
+        if others_served {
+            ensure_whole(shown)?;
+        }
+        ensure!(serves(shown, seat), "it does not serve");
         ensure!(member_of(shown, seat) != old, "it still has its old member");
         Ok(())
     };
