@@ -103,7 +103,11 @@ fn assemble(set: &StatefulSet, ready: i32, parts: Vec<EtcdClusterStatus>) -> Clu
 
 /// Whether a seat reports nothing that makes a cluster with ready pods `Degraded`.
 pub(crate) fn is_well(seat: &SeatStatus) -> bool {
-    let faults = [Reason::AuthenticationUnsettled, Reason::CertificateUnusable];
+    let faults = [
+        Reason::AuthenticationUnsettled,
+        Reason::BirthRecordDamaged,
+        Reason::CertificateUnusable,
+    ];
     seat.quorum == Quorum::Ok
         && seat.alarms.is_empty()
         && seat.differs_at.is_none()

@@ -82,7 +82,9 @@ pub enum VolumeError {
         found: String,
         /// The seat that opened it.
         expected: String,
-        /// How to adopt the data.
+        /// The pod that the file names, if that is of this cluster.
+        sibling: Option<String>,
+        /// How to use the data, as a clause.
         cure: String,
     },
     /// The volume has no identity and contains another application's files.

@@ -74,6 +74,7 @@ impl Volume {
                     path: identity::path(&root),
                     found: describe_seat(&identity.pod, identity.home.as_ref()),
                     expected: describe_seat(pod, Some(home)),
+                    sibling: (identity.home.as_ref() == Some(home)).then(|| identity.pod.clone()),
                     cure: Cure::AdoptCopy.message(Site {
                         installer: crate::wording::installer(),
                         namespace: &home.namespace,

@@ -83,7 +83,8 @@ fn no_message_suggests_a_fix_that_is_unavailable_to_its_reader() {
         {
             wrong.push(message.clone());
         }
-        let mut rendered = message;
+        // That is a field of a PVC.
+        let mut rendered = message.replace(".spec.volumeName", "");
         for command in ["status", "snapshot", "replace", "recover", "usage", "defrag"] {
             rendered = rendered.replace(&format!("kubectl muster {command}"), "");
         }

@@ -5,7 +5,7 @@
 
 use muster_reasons::cure::Setting;
 
-use crate::types::{ClusterId, Me};
+use crate::types::{Birth, ClusterId, Me};
 
 /// The namespace, if the peer URL contains it.
 fn namespace(me: &Me) -> Option<&str> {
@@ -46,13 +46,20 @@ pub(crate) fn adopt(me: &Me, cluster: ClusterId) -> String {
     )
 }
 
-/// The command that records `cluster` as the successor of `predecessors`. The founder in the birth record is another
-/// cluster's, so the patch removes its token.
-pub(crate) fn continue_with(me: &Me, cluster: ClusterId, predecessors: impl Iterator<Item = ClusterId>) -> String {
-    let predecessors: Vec<_> = predecessors.map(|id| id.to_string()).collect();
+/// The command that records `cluster` as the successor of the one in `birth`. The founder and the origin in the birth record
+/// are that other cluster's, so the patch removes them. New members learn from the record whether to use an `own_token_key`.
+pub(crate) fn continue_with(me: &Me, cluster: ClusterId, birth: &Birth, own_token_key: bool) -> String {
+    let earlier = birth.predecessors.iter().filter(|id| **id != cluster);
+    let predecessors: Vec<_> = earlier.chain(&birth.cluster).map(ToString::to_string).collect();
+    let token_key = if own_token_key {
+        format!(",\"ownTokenKeys\":\"{cluster}\"")
+    } else {
+        String::new()
+    };
     format!(
         "continue with {cluster}: {} patch configmap {}-birth --type merge -p \
-         '{{\"data\":{{\"clusterID\":\"{cluster}\",\"predecessors\":\"{}\",\"abandoned\":null,\"token\":null{}}}}}'",
+         '{{\"data\":{{\"phase\":\"formed\",\"clusterID\":\"{cluster}\",\"predecessors\":\"{}\",\"abandoned\":null,\
+         \"token\":null,\"restoredFrom\":null{token_key}{}}}}}'",
         kubectl(me),
         me.cluster_name(),
         predecessors.join(","),

@@ -26,9 +26,10 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     // terminate.
     let forbids = observed.launcher != Launcher::Running && !observed.hook_waits;
     let mut draft = if let Some(problem) = observed.disk.unreadable.as_ref().filter(|_| forbids) {
-        // The birth record says whether another cluster's volumes are to be adopted.
-        let record = observed.disk.of_another.then_some(Need::Birth);
-        Draft::wait(Phase::Refused, Reason::VolumeUnreadable, problem.clone(), REST_INTERVAL).reading(record)
+        // The birth record says whether another cluster's volumes are to be adopted, and the other seats whether they miss theirs.
+        let needs = observed.disk.of_another.then_some([Need::Birth, Need::Peers]);
+        let refusal = Draft::wait(Phase::Refused, Reason::VolumeUnreadable, problem.clone(), REST_INTERVAL);
+        refusal.reading(needs.into_iter().flatten())
     } else if let Some(draft) = rollback::interrupt(observed, &mut memory, now) {
         draft
     } else {

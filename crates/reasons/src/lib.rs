@@ -108,7 +108,7 @@ reasons! {
     BackupOverdue: Condition OperatorEvent Backup, Neutral, "A schedule has not produced a successful backup in time; the message names the schedule.";
     BackupTooNew: Backup, Neutral, "The backup is from a newer etcd minor version than the cluster that would restore it.";
     BackupUnreadable: Backup, Neutral, "The backup cannot be decrypted or decompressed, or does not match its metadata.";
-    BirthRecordDamaged: Seat Condition OperatorEvent, SeatFault, "The birth record contains a value that cannot be parsed.";
+    BirthRecordDamaged: Seat Condition OperatorEvent, SeatFault, "The birth record contains a value that cannot be parsed, or names another cluster than the one that serves.";
     BirthRecordMissing: Seat Condition OperatorEvent, SeatFault, "The birth record is missing.";
     BirthRecordRestored: AgentEvent, Neutral, "The birth record was missing or emptied, and an agent wrote it again.";
     CARotated: OperatorEvent, Neutral, "A CA rotation is complete: only the new CA is trusted.";
@@ -156,7 +156,7 @@ reasons! {
     HealingScheduled: Condition OperatorEvent, Fault, "A member's node is down or gone, and the member is replaced at the time in the message unless it returns.";
     HealingStarted: Condition OperatorEvent, Fault, "The replacement of a lost member was ordered, and the agents are checking that it does not respond.";
     HealingWithdrawn: OperatorEvent, Neutral, "The order to replace a member was withdrawn before the member was removed.";
-    Hibernated: Condition OperatorEvent Backup, Neutral, "spec.size is 0 and there are no pods. PVCs keep the data; ephemeral storage does not.";
+    Hibernated: Condition OperatorEvent Backup, Neutral, "spec.size is 0 and there are no pods. The PVCs keep the data.";
     Hibernating: Condition OperatorEvent, Neutral, "spec.size is 0 and the pods are terminating. No member is removed.";
     HistoryShortened: AgentEvent, Neutral, "The leader's agent compacted early to stay within the space quota; the message says how much history is left.";
     ImagePullBackOff: Condition OperatorEvent Backup, PodFault, "A container image cannot be pulled.";
@@ -225,7 +225,7 @@ reasons! {
     RollingBack: Seat Condition OperatorEvent, Neutral, "The members are stopped for a rollback, and the cluster restarts from the staged snapshot.";
     RolloutHeld: Condition OperatorEvent, Neutral, "The rolling update is on hold because evicting a pod would lose data or quorum.";
     RootCATrusted: Condition OperatorEvent, Neutral, "etcd trusts a root CA, so it accepts client certificates from every issuer below that root.";
-    ScaleDownHeld: Condition OperatorEvent, Neutral, "A scale-down or hibernation is on hold because a PVC is being deleted, so that it would lose data or quorum.";
+    ScaleDownHeld: Condition OperatorEvent, Neutral, "A scale-down or hibernation is on hold because it would lose data or quorum: a PVC is being deleted, or the storage is ephemeral.";
     ScheduleBlocked: Condition OperatorEvent Backup, Neutral, "A schedule cannot start backups; the message names the schedule and the cause.";
     SeatNotWanted: Seat, Neutral, "The seat's ordinal is outside the desired size of the StatefulSet.";
     SeatRefused: Condition OperatorEvent, Neutral, "An agent will not start etcd from the data on its volume until an administrator intervenes.";

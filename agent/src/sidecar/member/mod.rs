@@ -49,6 +49,8 @@ pub(crate) struct LocalMember {
     pub(crate) peer_wals_upgraded: bool,
     /// Whether an agent that responded cannot derive a token key from the cluster ID.
     pub(crate) peer_lacks_token_keys: bool,
+    /// For each other seat whose agent responded, whether its volume has a member that the seat may run.
+    pub(crate) peer_has_member: BTreeMap<Seat, bool>,
     /// The message about another seat that cannot be reached because of its certificates.
     pub(crate) peer_certificate_problem: Option<String>,
     /// The oldest version of another member, among the agents that responded.
@@ -103,6 +105,7 @@ impl LocalMember {
             addresses: None,
             peer_wals_upgraded: false,
             peer_lacks_token_keys: false,
+            peer_has_member: BTreeMap::new(),
             peer_certificate_problem: None,
             oldest_version: None,
             confirmed: None,

@@ -9,6 +9,7 @@ mod etcd;
 mod failed_starts;
 mod lasting;
 mod launcher;
+mod misplaced;
 mod new_learner;
 mod old_limits;
 mod old_users;
@@ -157,6 +158,7 @@ impl Observer {
         self.check_new_learner(member).await;
         reset_failed_starts(member);
         self.observe_snapshot(member);
+        self.observe_offered_revision(member);
         self.rollback.observe(&self.ctx, member).await;
         let now = self.ctx.now();
         if self.ctx.launcher.state().draining {

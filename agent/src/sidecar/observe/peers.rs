@@ -42,6 +42,8 @@ pub(super) struct OtherSeat {
     wal_upgraded: Option<bool>,
     /// Whether its agent responded, and cannot derive a token key from the cluster ID.
     lacks_token_keys: bool,
+    /// The seat and whether it has a member, if its agent responded.
+    has_member: Option<(Seat, bool)>,
     /// The version of its member, if it has one.
     version: Option<MinorVersion>,
     /// The cluster and its voters, if the seat's agent reports that none of them is new.
@@ -103,6 +105,7 @@ impl Observer {
         let version = |report: &StatusReport| report.member_id.and(MinorVersion::of(&report.version));
         let version = report.as_ref().ok().and_then(version);
         let lacks_token_keys = report.as_ref().is_ok_and(|report| !report.derives_token_key);
+        let has_member = report.as_ref().ok().map(|report| (seat, report.member_id.is_some()));
         let report = report.map(|report| AgentReport {
             has_data: report.has_data || report.member_id.is_some(),
             snapshot_bytes: report.snapshot_bytes,
@@ -129,6 +132,7 @@ impl Observer {
             database,
             wal_upgraded,
             lacks_token_keys,
+            has_member,
             version,
             settled,
             failures,
@@ -223,6 +227,7 @@ pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl I
     let mut logs = others.clone().filter_map(|other| other.wal_upgraded).peekable();
     member.peer_wals_upgraded = logs.peek().is_some() && logs.all(|renewed| renewed);
     member.peer_lacks_token_keys = others.clone().any(|other| other.lacks_token_keys);
+    member.peer_has_member = others.clone().filter_map(|other| other.has_member).collect();
     member.peer_certificate_problem = others.clone().find_map(|other| other.certificate_problem.clone());
     member.oldest_version = others.clone().filter_map(|other| other.version).min();
     // A newly promoted member's agent has not watched the voters for long, so it relies on an agent that has.

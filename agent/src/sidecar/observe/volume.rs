@@ -1,11 +1,12 @@
 //! Reads the volume: its identity file and etcd's data.
 
+use muster_api::HexId;
 use muster_membership::{
     ClusterId, Disk, Identity, Launcher, MemberId, RollbackNotes, founding_cluster_id, founding_member_id,
     founding_urls,
 };
 
-use super::Observer;
+use super::{Observer, misplaced};
 use crate::sidecar::member::LocalMember;
 use crate::volume::database;
 use crate::volume::{Volume, VolumeError, wal};
@@ -14,7 +15,8 @@ impl Observer {
     /// Opens the volume if necessary, and records its contents.
     pub(super) fn observe_volume(&self, member: &mut LocalMember) {
         let was_open = member.volume.is_some();
-        if let Err(error) = self.open_volume(member) {
+        if let Err(mut error) = self.open_volume(member) {
+            misplaced::advise(&mut error, &self.ctx.config, member);
             member.observed.disk = Disk {
                 of_another: is_of_another(&error),
                 unreadable: Some(error.to_string()),
@@ -35,6 +37,16 @@ impl Observer {
         }
         member.observed.me.volume.clone_from(&volume.identity().volume);
         member.observed.disk = disk(volume, &member.observed.me.peer_url);
+    }
+
+    /// Reads the revision of the seat's own data, if it is offered for an adoption. This must follow the other reads, which decide that.
+    pub(super) fn observe_offered_revision(&self, member: &mut LocalMember) {
+        if let Some(volume) = &member.volume
+            && member.observed.known_record().is_some_and(|record| record.adopts)
+            && member.observed.outage.is_some()
+        {
+            member.observed.disk.foreign_revision = last_revision(volume);
+        }
     }
 
     /// Records whether etcd added entries to its WAL between a recovery's claim and its exit. This must run before etcd is
@@ -95,13 +107,9 @@ fn is_of_another(error: &VolumeError) -> bool {
     )
 }
 
-/// The last revision in adopted data.
-fn foreign_revision(volume: &Volume) -> u64 {
-    let revisions = volume
-        .identity()
-        .foreign
-        .then(|| database::revisions(&volume.database()));
-    revisions.flatten().map_or(0, |revisions| revisions.current)
+/// The last revision in the volume's database; 0 if that cannot be read.
+fn last_revision(volume: &Volume) -> u64 {
+    database::revisions(&volume.database()).map_or(0, |revisions| revisions.current)
 }
 
 /// The volume as the core sees it.
@@ -158,8 +166,9 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
         former_name: identity.former_name.clone(),
         corrupt_before: identity.discarded_corrupt,
         foreign: identity.foreign,
-        foreign_revision: foreign_revision(volume),
+        foreign_revision: if identity.foreign { last_revision(volume) } else { 0 },
         of_another: false,
+        own_token_key: wal.is_some_and(|wal| identity.own_token_key == Some(HexId(wal.cluster.0))),
         claimed: identity.claim.as_ref().map(|claim| ClusterId(claim.cluster_id.0)),
         late_entries: false,
         snapshot: None,
@@ -190,7 +199,7 @@ mod tests {
         let mut volume = Volume::open(root.path(), "c-0", &home, [7; 16]).unwrap();
         let claim = FoundingClaim {
             token: "t".into(),
-            cluster_id: muster_api::HexId(1),
+            cluster_id: HexId(1),
         };
         volume.update(|identity| identity.claim = Some(claim)).unwrap();
         let segment = volume

@@ -218,6 +218,7 @@ impl View {
             foreign: false,
             foreign_revision: 0,
             of_another: false,
+            own_token_key: false,
             snapshot: None,
             unreadable: None,
             rollback: core::RollbackNotes::default(),

@@ -29,15 +29,14 @@
 //! Only the administrator can know that the quorum is lost permanently. No agent starts a recovery by itself.
 
 pub(crate) mod etcdutl;
+pub(crate) mod outlived;
 pub(crate) mod rollback;
 
 use muster_reasons::Reason;
 
-use crate::advice;
-use crate::timing::{REST_INTERVAL, TIME_TO_APPLY};
+use crate::timing::TIME_TO_APPLY;
 use crate::types::{
-    Action, Birth, BirthPhase, ClusterId, Draft, Freshness, Identity, Need, Observed, Phase, Seat, Time, Wanted,
-    founding_cluster_id,
+    Action, Birth, BirthPhase, ClusterId, Draft, Freshness, Identity, Need, Observed, Phase, Time, founding_cluster_id,
 };
 
 /// The reads of a seat that has no leader.
@@ -176,32 +175,6 @@ pub(crate) fn may_bootstrap(observed: &Observed, birth: &Birth, now: Time) -> Re
         _ if !birth.begun && observed.disk.snapshot.is_some() && !observed.lacks_etcdutl => Err(begin()),
         _ => Ok(()),
     }
-}
-
-/// Refuses to join if a predecessor has outlived the recorded cluster: the predecessor serves, and every other volume
-/// is empty. The message has the patch that records the predecessor again. A recovery cannot be requested while there
-/// is a leader, and only an administrator can know that no volume of the recorded cluster will come back.
-pub(crate) fn outlived(observed: &Observed, wanted: Wanted, now: Time) -> Option<Draft> {
-    let (birth, peers) = (observed.birth.fresh(now)?.as_ref()?, observed.peers.fresh(now)?);
-    let mut statuses = peers.values().filter_map(|peer| peer.etcd.fresh(now));
-    let serving = statuses.find(|status| status.leader.is_some())?.identity.cluster;
-    let recorded = successor(birth, serving)?;
-    let lacks_recorded = |seat: Seat| {
-        peers.get(&seat).is_some_and(|peer| match peer.etcd.fresh(now) {
-            Some(status) => status.identity.cluster == serving,
-            None => peer.agent.fresh(now).is_some_and(|report| !report.has_data),
-        })
-    };
-    let others = wanted.seats().filter(|seat| *seat != observed.me.seat);
-    others.chain(peers.keys().copied()).all(lacks_recorded).then(|| {
-        let earlier = birth.predecessors.iter().copied().filter(|id| *id != serving);
-        let why = format!(
-            "the birth record names cluster {recorded}, but no seat has its data, and cluster {serving} is serving; if \
-             the volumes of {recorded} are permanently lost, {}",
-            advice::continue_with(&observed.me, serving, earlier.chain([recorded]))
-        );
-        Draft::wait(Phase::Refused, Reason::WrongCluster, why, REST_INTERVAL)
-    })
 }
 
 impl Observed {

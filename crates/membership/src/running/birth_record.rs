@@ -6,7 +6,7 @@ use crate::running::fallback::is_fallback;
 use crate::running::{fallback, pending_work, publication};
 use crate::timing::{BIRTH_RECORD_INTERVAL, BIRTH_RECORD_INTERVAL_AT_REST, RETRY_INTERVAL, TIME_TO_DEPUTISE};
 use crate::types::{
-    Action, Attempts, Birth, BirthPhase, Draft, EtcdStatus, Freshness, Memory, Need, Observed, Phase, Time,
+    Action, Attempts, Birth, BirthPhase, ClusterId, Draft, EtcdStatus, Freshness, Memory, Need, Observed, Phase, Time,
 };
 
 /// Decides whether this agent reads or writes the birth record. `None` if neither.
@@ -21,7 +21,8 @@ pub(crate) fn birth_record(
     memory: &mut Memory,
     now: Time,
 ) -> Option<Draft> {
-    if !is_due(observed, leads, memory, now) {
+    let cluster = status.identity.cluster;
+    if !is_due(observed, cluster, leads, memory, now) {
         return None;
     }
     let formed = |record: &Option<Birth>| record.as_ref().is_some_and(|birth| birth.phase == BirthPhase::Formed);
@@ -30,7 +31,6 @@ pub(crate) fn birth_record(
     if memory.record_attempts.is_some_and(|attempts| !attempts.again(now)) && !written {
         return None;
     }
-    let cluster = status.identity.cluster;
     let all = if leads {
         vec![Need::Birth, Need::Workload, Need::Peers, Need::List(Some(cluster))]
     } else {
@@ -81,11 +81,15 @@ pub(crate) fn birth_record(
 }
 
 /// Whether it is time to read the birth record.
-fn is_due(observed: &Observed, leads: bool, memory: &mut Memory, now: Time) -> bool {
+fn is_due(observed: &Observed, cluster: ClusterId, leads: bool, memory: &mut Memory, now: Time) -> bool {
+    // The leader's agent reports such a record, and must notice its correction.
+    let names_another = observed
+        .known_record()
+        .is_some_and(|birth| birth.cluster.is_some_and(|id| id != cluster));
     // A seat that lost its volume needs the record too, but its old member is still listed. The slow check covers it.
     let interval = if observed.record_emptied {
         RETRY_INTERVAL
-    } else if pending_work::lacks_members(observed) {
+    } else if names_another || pending_work::lacks_members(observed) {
         BIRTH_RECORD_INTERVAL
     } else {
         BIRTH_RECORD_INTERVAL_AT_REST

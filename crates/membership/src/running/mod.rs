@@ -1,6 +1,6 @@
 //! Decisions while etcd is running.
 //!
-//! A step of a [`recovery`] comes first. Otherwise, if etcd responds, the first of these that applies decides:
+//! A step of a [`recovery`] or an [`adoption`] comes first. Otherwise, if etcd responds, the first of these that applies decides:
 //!
 //! 1. [`leave`]: the seat is unwanted, or its pod is terminating and stops in its [`turn`].
 //! 2. [`promote`]: the member is a learner.
@@ -35,13 +35,15 @@ use std::time::Duration;
 use muster_reasons::Reason;
 
 use crate::other_data;
-use crate::recovery::{self, etcdutl};
+use crate::recovery::{self, etcdutl, outlived};
+use crate::starting::adoption;
 use crate::timing::{BUSY_INTERVAL, FRESHNESS, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_END, TURN_INTERVAL};
 use crate::types::{Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Workload};
 
 /// Decides while etcd is running.
 pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {
-    let mut draft = match (recovery::while_running(observed, now), observed.local.fresh(now)) {
+    let succession = recovery::while_running(observed, now).or_else(|| adoption::own_data(observed, now));
+    let mut draft = match (succession, observed.local.fresh(now)) {
         (Some(draft), _) => draft,
         (None, None) => without_answer(observed, memory, now),
         (None, Some(status)) => answering(observed, status, memory, now),
@@ -203,6 +205,9 @@ fn voter(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Tim
         .or_else(|| address::address(observed, status, now))
         .or_else(|| other_data::stop(observed, memory, now));
     if let Some(draft) = due.or_else(|| defragmentation::prepare(observed, status, memory, now)) {
+        return draft;
+    }
+    if leads && let Some(draft) = outlived::report(observed, status.identity.cluster, now) {
         return draft;
     }
     let members = observed.local_list.iter().flat_map(|list| list.members.values());

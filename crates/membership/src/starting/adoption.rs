@@ -3,6 +3,8 @@
 //! The data is never started as it is, so the original cluster, which may still be running, is unaffected. The seat
 //! with the highest revision bootstraps from its database, as in a [`recovery`]. The other seats archive their data and
 //! join.
+//!
+//! A seat that has its own volume back starts etcd from it. If that finds no quorum, the seat takes part like the others.
 
 use muster_reasons::Reason;
 
@@ -10,20 +12,50 @@ use crate::recovery::{self, etcdutl};
 use crate::starting::founder::{unread, wait_for_founder, wait_to_bootstrap, wanted_to_bootstrap};
 use crate::timing::RETRY_INTERVAL;
 use crate::types::{
-    Action, ArchiveReason, BirthPhase, Draft, Identity, Need, Observed, Phase, Time, Wanted, either,
+    Action, ArchiveReason, Birth, BirthPhase, Draft, Identity, Need, Observed, Phase, Time, Wanted, either,
     founding_cluster_id,
 };
 
 /// The source of the new cluster's data, in messages.
 const SOURCE: &str = "the data on this volume";
 
+/// The reads that choose the founder.
+const NEEDS: [Need; 3] = [Need::Birth, Need::Workload, Need::Peers];
+
 /// Decides for a volume with another cluster's data, which can only seed a new cluster.
 pub(crate) fn foreign_data(observed: &Observed, wal: Identity, now: Time) -> Draft {
     either(step(observed, wal, now))
 }
 
+impl Observed {
+    /// Whether the volume's revision counts in an adoption, although the data is this seat's own. Its etcd has had no leader for
+    /// long enough that the database is final.
+    #[must_use]
+    pub fn offers_own_data(&self, now: Time) -> bool {
+        let is_requested = |birth: &Birth| birth.adopts && birth.phase == BirthPhase::Unclaimed;
+        let has_own_data = self.disk.wal.is_some() && !self.disk.foreign;
+        let has_outage = self.outage.is_some() && recovery::is_leaderless(self, now);
+        has_own_data && has_outage && self.known_record().is_some_and(is_requested)
+    }
+}
+
+/// Claims the birth record while etcd runs from the seat's own data, if that is the newest. The seat then continues as in a
+/// [`recovery`], which is canceled if the quorum returns. `None` while it waits for a leader or for another founder.
+pub(crate) fn own_data(observed: &Observed, now: Time) -> Option<Draft> {
+    let has_leader = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
+    if !observed.offers_own_data(now) || has_leader || observed.container_ends || observed.hook_waits {
+        return None;
+    }
+    if observed.birth.is_stale(now) || observed.workload.is_stale(now) || observed.peers.is_stale(now) {
+        return Some(Draft::read(NEEDS));
+    }
+    observed.birth.fresh(now)?;
+    let wanted = wanted_to_bootstrap(observed, &NEEDS, now).ok()?;
+    found(observed, wanted, now).ok()
+}
+
 fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
-    let all = [Need::Birth, Need::Workload, Need::Peers];
+    let all = NEEDS;
     let wait = |reason, why: &str| Draft::wait(Phase::Waiting, reason, why, RETRY_INTERVAL).reading(all);
     let record = observed.birth.need(now, &all, |cause| {
         let (reason, clause) = cause.of_birth_record();
@@ -100,7 +132,7 @@ fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft>
     etcdutl::required(observed, SOURCE).map_err(|refusal| refusal.reading([Need::Peers, Need::Workload]))?;
     let token = observed.token.clone();
     let cluster = founding_cluster_id(&observed.me.peer_url, &token);
-    let why = "bootstrapping from another cluster's data on this volume: claiming the birth record";
+    let why = format!("bootstrapping from {SOURCE}: claiming the birth record");
     let claim = Action::ClaimRecovery { token, cluster };
     Ok(Draft::act(Phase::Founding, Reason::Recovering, why, [claim]).reading([Need::Birth]))
 }

@@ -65,7 +65,7 @@ fn next_step(
     }
     let nobody =
         format!("this seat's volume is empty, and no member of cluster {cluster} responds to a linearizable read");
-    let no_answer = |why: String| match recovery::outlived(observed, wanted, now) {
+    let no_answer = |why: String| match recovery::outlived::refusal(observed, wanted, now) {
         Some(refusal) => refusal.reading([Need::Birth, Need::Peers, list]),
         None => wait(Reason::NoMemberAnswers, why, RETRY_INTERVAL).reading([Need::Peers, list]),
     };

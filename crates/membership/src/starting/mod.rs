@@ -7,7 +7,7 @@
 //! | Another cluster's data | [`adoption`] |
 //! | No WAL | [`bootstrap`], which leads to [`join`] if the cluster exists, or to [`migration`] |
 
-mod adoption;
+pub(crate) mod adoption;
 mod bootstrap;
 pub(crate) mod bootstrap_claim;
 pub(crate) mod failed_starts;

@@ -13,6 +13,7 @@
 //! volume: …, snapshot for t                                      a snapshot was uploaded for the claim with that token
 //! volume: …, foreign                                            another cluster's data, which can only seed a new one
 //! volume: …, another's                                          it belongs to another seat or cluster
+//! volume: …, token key                                           its cluster has its own key for login tokens
 //! volume: …, claims c2                                           it has claimed the birth record for that cluster
 //! volume: …, late entries                                       etcd added entries to its WAL after that claim
 //! statefulset: wants 3 | missing | not mine | deleting          as read from the API server

@@ -88,6 +88,7 @@ pub(super) fn disk(value: &str) -> Result<Disk, String> {
             ("foreign", _) => disk.foreign = true,
             ("revision", revision) => disk.foreign_revision = number(revision)?,
             ("another's", _) => disk.of_another = true,
+            ("token", "key") => disk.own_token_key = true,
             ("claims", cluster) => disk.claimed = Some(ClusterId(id(cluster)?)),
             ("snapshot", whose) => disk.snapshot = whose.strip_prefix("for ").map(str::to_owned),
             ("preparation", state) => disk.rollback.preparation = super::rollback::preparation(state)?,

@@ -198,6 +198,7 @@ impl Choices<'_> {
             late_entries: false,
             rollback: RollbackNotes::default(),
             of_another: self.rarely(4),
+            own_token_key: false,
             claimed: self.rarely(3).then(|| self.cluster()),
             snapshot: self.rarely(2).then(|| "t".into()),
             unreadable: self.rarely(40).then(|| "the volume cannot be read".into()),

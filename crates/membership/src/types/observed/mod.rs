@@ -101,10 +101,12 @@ pub struct Disk {
     pub snapshot: Option<String>,
     /// Whether the data is another cluster's, and can only seed a new cluster.
     pub foreign: bool,
-    /// The last revision in that data.
+    /// The last revision in that data, or in the seat's own while it offers that for an adoption.
     pub foreign_revision: u64,
     /// Whether the volume is `unreadable` because it belongs to another seat or cluster.
     pub of_another: bool,
+    /// Whether the data's cluster has its own key for login tokens. Only for messages.
+    pub own_token_key: bool,
     /// Why the volume cannot be used, as a message.
     pub unreadable: Option<String>,
     /// The volume's markers and files for a rollback.

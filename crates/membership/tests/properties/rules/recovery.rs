@@ -65,6 +65,10 @@ impl Seen<'_> {
             self.is_leaderless() && !self.o.container_ends,
             "it may be an election, or the pod ends",
         )?;
+        let adopts = birth.adopts && birth.phase == BirthPhase::Unclaimed;
+        if adopts && self.wants_me() && self.no_lower_seat_has_data().is_ok() {
+            return Ok(());
+        }
         let ordered = birth
             .recover
             .as_ref()
@@ -88,6 +92,10 @@ impl Seen<'_> {
             self.waits_for_plan() && self.wants_me(),
             "etcd runs, or the seat is not wanted",
         )?;
+        self.no_lower_seat_has_data()
+    }
+
+    fn no_lower_seat_has_data(&self) -> Result<(), String> {
         let peers = fresh(&self.o.peers).ok_or("the pods are not known")?;
         let empty = |seat: &u32| {
             let report = peers.get(&Seat(*seat)).and_then(|peer| fresh(&peer.agent));

@@ -112,7 +112,13 @@ impl HealthInput<'_> {
                 ),
             });
         }
-        let damage = self.record_damage.as_ref()?;
+        let Some(damage) = &self.record_damage else {
+            // Only the leader's agent can tell that the record names another cluster.
+            let reason = Reason::BirthRecordDamaged;
+            let reports = |seat: &&SeatStatus| seat.phase == SeatPhase::Voter && seat.reason == reason.name();
+            let message = sentence(self.current_seats().find(reports)?);
+            return Some(Trouble { reason, message });
+        };
         Some(Trouble {
             reason: Reason::BirthRecordDamaged,
             message: format!(

@@ -33,6 +33,7 @@ mod tests {
         for (reason, severity) in [
             ("Serving", None),
             ("Defragmenting", Some(Severity::Warning)),
+            ("BirthRecordDamaged", Some(Severity::Problem)),
             ("CertificateUnusable", Some(Severity::Problem)),
         ] {
             let mut example = healthy().reporting(1, reason, "the cause");

@@ -14,6 +14,7 @@ mod lost_volumes;
 mod other_data;
 mod pvc_retention;
 mod quota_and_defragmentation;
+mod returned_volumes;
 mod uneven_copies;
 mod uneven_values;
 mod volume_resize;
@@ -25,6 +26,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     volume_resize::SCENARIOS,
     pvc_retention::SCENARIOS,
     copied_volumes::SCENARIOS,
+    returned_volumes::SCENARIOS,
     uneven_copies::SCENARIOS,
     other_data::SCENARIOS,
     quota_and_defragmentation::SCENARIOS,

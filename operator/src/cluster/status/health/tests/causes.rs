@@ -85,3 +85,13 @@ fn a_ready_pod_whose_certificate_does_not_verify_degrades_the_cluster() {
     assert_eq!(health.cause, Some(Reason::CertificateUnusable));
     assert!(health.finding(DEGRADED).unwrap().message.contains("the CA is new"));
 }
+
+#[test]
+fn a_birth_record_of_another_cluster_is_reported_although_all_pods_are_ready() {
+    let mut case = at_rest(3);
+    case.status.seats[1].reason = Reason::BirthRecordDamaged.name().into();
+    case.status.seats[1].why = "kubectl patch".into();
+    let health = case.assess();
+    assert_eq!(health.cause, Some(Reason::BirthRecordDamaged));
+    assert!(health.finding(DEGRADED).unwrap().message.ends_with("kubectl patch"));
+}
