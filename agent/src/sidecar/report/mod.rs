@@ -247,7 +247,7 @@ impl Reporter {
 
     fn status_report(&self, member: &LocalMember, facts: &Facts<'_>) -> StatusReport {
         let disk = &member.observed.disk;
-        let is_adoptable = disk.foreign || member.observed.offers_own_data(self.ctx.now());
+        let offers_own_data = member.observed.offers_own_data(self.ctx.now());
         let defragments = member
             .observed
             .defragmentation
@@ -294,7 +294,8 @@ impl Reporter {
                 .volume
                 .as_ref()
                 .map_or(0, |volume| volume.identity().join_attempts),
-            adoptable_revision: is_adoptable.then_some(disk.foreign_revision),
+            adoptable_revision: (disk.foreign || offers_own_data).then_some(disk.foreign_revision),
+            offers_own_data,
             highest_revision: Some(self.ctx.birth.highest_revision()),
             cut_off: is_cut_off(&member.observed, self.ctx.now()),
             learner_places: facts.learner_slots,

@@ -89,6 +89,9 @@ pub struct StatusReport {
     /// Revision of the data on a volume that is to be adopted; none for any other volume.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adoptable_revision: Option<u64>,
+    /// True if that is the seat's own data, whose etcd finds no quorum.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub offers_own_data: bool,
     /// The highest revision that the agent knows of, in archived data too; absent with an agent of an earlier release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub highest_revision: Option<u64>,
@@ -345,6 +348,7 @@ mod tests {
             busy: false,
             unverified: false,
             outvoted: false,
+            offers_own_data: false,
             data_hashes: vec![DataHash {
                 revision: 9,
                 since: -1,

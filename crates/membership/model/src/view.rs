@@ -346,6 +346,7 @@ impl View {
                 let report = AgentReport {
                     unverified: false,
                     outvoted: false,
+                    offers_own_data: false,
                     has_data,
                     snapshot_bytes: 0,
                     join_attempts: 1,

@@ -4,7 +4,8 @@
 //! with the highest revision bootstraps from its database, as in a [`recovery`]. The other seats archive their data and
 //! join.
 //!
-//! A seat that has its own volume back starts etcd from it. If that finds no quorum, the seat takes part like the others.
+//! A seat that has its own volume back starts etcd from it. If that finds no quorum while another seat has foreign data, the seat takes
+//! part like the others.
 
 use muster_reasons::Reason;
 
@@ -51,6 +52,11 @@ pub(crate) fn own_data(observed: &Observed, now: Time) -> Option<Draft> {
     }
     observed.birth.fresh(now)?;
     let wanted = wanted_to_bootstrap(observed, &NEEDS, now).ok()?;
+    // If every seat has its own data, this is an ordinary outage, and only an administrator may order a recovery.
+    let mut reports = wanted.seats().filter_map(|seat| observed.report_of(seat, now));
+    if !reports.any(|report| report.foreign_revision.is_some() && !report.offers_own_data) {
+        return None;
+    }
     found(observed, wanted, now).ok()
 }
 

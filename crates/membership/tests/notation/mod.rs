@@ -30,6 +30,7 @@
 //! pods: unknown                                                 the EndpointSlices; see `pod`
 //! pod 0: gone | a0@c1 leads | a0@c1 leader a2, learner, applied 5, ending, agent empty, agent data 7
 //! volume: …, revision 5 / pod 0: foreign 5                      the last revision in foreign data, here and at a peer
+//! pod 0: foreign 5, its own                                     it offers its own data for an adoption
 //! too low: quota | transactions | none                          a limit that is too low for the external cluster
 //! pod 0: …, agent cut off, learner number 2                    its agent has lost the API server; its join attempts
 //! pod 0: …, up 60                                               seconds since its agent started

@@ -232,6 +232,7 @@ fn report(has_data: bool) -> AgentReport {
         busy: false,
         unverified: false,
         outvoted: false,
+        offers_own_data: false,
     }
 }
 
@@ -256,6 +257,7 @@ pub(super) fn peer(value: &str) -> Result<Peer, String> {
             "awaits its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::AwaitsTurn,
             "claims its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::Imminent,
             "busy" => agent.get_or_insert_with(|| report(true)).busy = true,
+            "its own" => agent.get_or_insert_with(|| report(true)).offers_own_data = true,
             "unverified" => agent.get_or_insert_with(|| report(true)).unverified = true,
             "outvoted" => agent.get_or_insert_with(|| report(true)).outvoted = true,
             "slow disk" => agent.get_or_insert_with(|| report(true)).slow_disk = true,

@@ -159,6 +159,7 @@ impl World {
             let report = AgentReport {
                 unverified: false,
                 outvoted: false,
+                offers_own_data: false,
                 busy: false,
                 has_data: volume.data > 0 || claims,
                 snapshot_bytes: 0,

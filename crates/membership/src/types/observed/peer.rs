@@ -22,6 +22,8 @@ pub struct AgentReport {
     pub downgrades: bool,
     /// The last revision in its data, if that came from another cluster and may be adopted.
     pub foreign_revision: Option<u64>,
+    /// Whether that revision is of the seat's own data instead, whose etcd finds no quorum.
+    pub offers_own_data: bool,
     /// Its uptime, which stands for the age of its pod. An agent of an earlier release does not report it.
     pub uptime_seconds: Option<u64>,
     /// Whether its disk is slow, so that leadership should go to another member.

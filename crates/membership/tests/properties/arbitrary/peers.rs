@@ -30,6 +30,7 @@ impl Choices<'_> {
         AgentReport {
             unverified: false,
             outvoted: false,
+            offers_own_data: false,
             has_data: !self.young && self.rarely(3),
             snapshot_bytes: self.up_to(3).into(),
             join_attempts: self.up_to(9).into(),
