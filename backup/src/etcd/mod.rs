@@ -10,7 +10,7 @@ pub(crate) mod verify;
 
 pub(crate) use agreement::{agree, compare};
 pub(crate) use key_value::KeyValue;
-pub(crate) use majority::{check_member, keep_majority};
+pub(crate) use majority::{Comparable, Verdict, check_member, judge, keep_majority};
 pub(crate) use snapshot::{Received, receive};
 pub(crate) use source::{LiveMember, SourceChoice, ask, choose, corrupt_member, find, tls};
 

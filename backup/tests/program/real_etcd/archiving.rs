@@ -25,7 +25,7 @@ async fn put(bench: &Bench, key: &str, value: impl Into<Vec<u8>>) -> i64 {
 }
 
 /// Puts a value and waits until it can be restored.
-async fn store(bench: &Bench, archiver: &Archiver, value: &str) -> i64 {
+pub(super) async fn store(bench: &Bench, archiver: &Archiver, value: &str) -> i64 {
     let revision = put(bench, "key", value).await;
     archiver.reach(revision).await;
     revision
@@ -55,7 +55,7 @@ async fn await_metric(archiver: &Archiver, name: &str, is_met: impl Fn(f64) -> b
 }
 
 /// Waits until the answer of /readyz has this code and these words.
-async fn await_readiness(archiver: &Archiver, code: u16, words: &str) {
+pub(super) async fn await_readiness(archiver: &Archiver, code: u16, words: &str) {
     let met = async || {
         let answer = archiver.get("/readyz").await?;
         ensure!(answer.0 == code && answer.1.contains(words), "{answer:?}");
@@ -64,7 +64,7 @@ async fn await_readiness(archiver: &Archiver, code: u16, words: &str) {
     until(words, secs(90), met).await.unwrap();
 }
 
-fn log(world: &World) -> String {
+pub(super) fn log(world: &World) -> String {
     std::fs::read_to_string(world.path("archiver.log")).unwrap()
 }
 
@@ -109,10 +109,10 @@ async fn a_killed_archiver_resumes_even_at_the_compacted_revision_and_all_is_enc
 async fn no_base_is_taken_from_a_member_whose_revision_is_not_the_majoritys() {
     let bench = Bench::start(1, 1, false).await;
     let status = bench.members.client(0).await.status().await.unwrap();
-    // Two members of the same cluster with other data. They respond too late to be watched.
+    // Two members of the same cluster with other data. They respond too late to be watched, or compared before the watch.
     let other = Member {
         cluster: status.header().unwrap().cluster_id(),
-        delay: secs(2),
+        delay: secs(4),
         ..member(snapshot(2))
     };
     let others = [other.clone().start().await, other.start().await].join(",");
@@ -122,8 +122,8 @@ async fn no_base_is_taken_from_a_member_whose_revision_is_not_the_majoritys() {
         ensure!(log(&bench.world).contains("cannot take a base snapshot"));
         Ok(())
     };
-    until("the refusal", secs(30), has_refused).await.unwrap();
-    assert!(log(&bench.world).contains("have different revisions, so nothing was saved"));
+    until("the refusal", secs(60), has_refused).await.unwrap();
+    assert!(log(&bench.world).contains("have different data, so nothing was saved"));
     assert_eq!(archiver.metric("bases_total").await.unwrap(), 0.0);
 }
 
@@ -319,6 +319,19 @@ async fn a_recent_time_of_a_quiet_cluster_soon_has_its_revision() {
     }
 }
 
+/// How often each of three members has hashed its database.
+async fn hash_counts(bench: &Bench) -> Vec<String> {
+    let mut counts = vec![];
+    for index in 0..3 {
+        let (_, metrics) = super::bench::get(&bench.members.address(index), "/metrics")
+            .await
+            .unwrap();
+        let is_count = |line: &&str| line.starts_with("etcd_mvcc_hash_rev_duration_seconds_count ");
+        counts.push(metrics.lines().find(is_count).unwrap().to_owned());
+    }
+    counts
+}
+
 #[tokio::test]
 #[ignore = "needs etcd: make archive"]
 async fn the_loss_of_the_watched_member_needs_no_base_and_checkpoints_cost_no_hash() {
@@ -326,19 +339,14 @@ async fn the_loss_of_the_watched_member_needs_no_base_and_checkpoints_cost_no_ha
     let flags = ["--interval=1s", "--check-interval=1s", "--log=muster_backup=debug"];
     let archiver = Archiver::start(&bench.world, &bench.members.endpoints(), &flags);
     let first = bench.settle(&archiver).await;
+    let compared = hash_counts(&bench).await;
     let has_checkpoint = async || {
         bench.members.compact(store(&bench, &archiver, "compacted").await).await;
         ensure!(log(&bench.world).contains("checkpoint at revision"));
         Ok(())
     };
     until("a checkpoint", secs(90), has_checkpoint).await.unwrap();
-    for index in 0..3 {
-        let metrics = super::bench::get(&bench.members.address(index), "/metrics")
-            .await
-            .unwrap()
-            .1;
-        assert!(metrics.contains("\netcd_mvcc_hash_rev_duration_seconds_count 0\n"));
-    }
+    assert_eq!(hash_counts(&bench).await, compared);
     let log = log(&bench.world);
     let watched = log.lines().rfind(|line| line.contains("watching")).unwrap();
     let watched = (0..3)

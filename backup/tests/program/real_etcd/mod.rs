@@ -10,5 +10,6 @@ pub(crate) mod members;
 mod recipients;
 mod sample;
 mod seeded;
+mod uneven;
 mod verify;
 mod workload;

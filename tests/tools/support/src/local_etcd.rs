@@ -162,6 +162,19 @@ impl LocalEtcd {
         self.bootstrap().await.expect("a restore");
     }
 
+    /// As [`Self::reset`], with a snapshot for each member, as after a restore of volumes that were copied at different times.
+    pub async fn reset_each(&mut self, snapshots: &[&Path]) {
+        for (index, snapshot) in snapshots.iter().enumerate() {
+            self.kill(index).await;
+            std::fs::remove_dir_all(self.data_dir(index)).expect("a data directory");
+            let mut etcdutl = self.tool("etcdutl");
+            etcdutl.args(["snapshot", "restore"]).arg(snapshot);
+            output(etcdutl.args(self.identity(index))).await.expect("a restore");
+        }
+        self.settings.snapshot = None;
+        self.bootstrap().await.expect("a start");
+    }
+
     /// Sends SIGTERM to all members, and waits for them.
     ///
     /// # Errors
