@@ -1025,9 +1025,9 @@ spec:
                         type: string
                       latestOf:
                         description: |-
-                          Restores the latest snapshot of this cluster, given as NAMESPACE/NAME, from the
-                          store. The snapshot is chosen only once. The restore stops if an earlier
-                          snapshot may be the better choice.
+                          Restores the newest data of this cluster, given as NAMESPACE/NAME, from the store:
+                          the end of its continuous backup, or a later snapshot. The data is chosen only
+                          once. The restore stops if it cannot reach the end, or if other data may be better.
                         maxLength: 320
                         minLength: 3
                         nullable: true
@@ -1099,7 +1099,7 @@ spec:
                         description: |-
                           Restores the continuous backup of the cluster in latestOf up to a time, a
                           revision or its end, which may also be a snapshot. The restore fails if it cannot
-                          reach that point.
+                          reach that point. Default: the end.
                         nullable: true
                         properties:
                           end:
@@ -6042,8 +6042,8 @@ spec:
                     type: string
                   storeEnd:
                     description: |-
-                      Last point that the store could have restored, if latestOf without until took a
-                      snapshot from before it. The writes in between are not in this cluster.
+                      Last point that the store could have restored, if a release before 0.7.0 took a
+                      snapshot from before it for latestOf. The writes in between are not in this cluster.
                     nullable: true
                     properties:
                       revision:
@@ -6067,7 +6067,7 @@ spec:
                     type: string
                   timeline:
                     description: |-
-                      Timeline of the continuous backup, after a restore with `until`. Then key is the
+                      Timeline of the continuous backup, if the data came from there. Then key is the
                       base snapshot, and takenAt is when the revision was archived.
                     nullable: true
                     type: string

@@ -106,7 +106,7 @@ pub(crate) struct Choice {
     /// Key of a snapshot as shown by `list`, or the path of a snapshot from another tool
     #[arg(long, conflicts_with_all = ["until", "timeline"])]
     pub(crate) key: Option<String>,
-    /// Use the latest snapshot of this cluster
+    /// Use the newest data of this cluster: the end of its continuous backup, or a later snapshot
     #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) latest_of: Option<String>,
 }
@@ -114,7 +114,7 @@ pub(crate) struct Choice {
 /// A point in the continuous backup of the cluster that `--latest-of` names.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct PointArguments {
-    /// Use the continuous backup up to this target: a time with its zone (2027-01-01T03:00:00Z), a revision, or `end`
+    /// Use the continuous backup up to this target: a time with its zone (2027-01-01T03:00:00Z), a revision, or `end` [default: end]
     #[arg(long, value_name = "TARGET")]
     pub(crate) until: Option<RestoreTarget>,
     /// Timeline as shown by `list`; needed only if several contain the target
@@ -294,13 +294,13 @@ pub(crate) struct RestoreArguments {
     /// Keep the users, roles and authentication setting of the running cluster with these client URLs
     #[arg(long, value_name = "URL,URL,…", value_delimiter = ',')]
     pub(crate) users_from: Vec<Url>,
-    /// Directory for the unencrypted base snapshot and revisions of --until and --users-from [default: $TMPDIR or /tmp]
+    /// Directory for the unencrypted base snapshot and revisions of --latest-of and --users-from [default: $TMPDIR or /tmp]
     #[arg(long, value_name = "DIR")]
     pub(crate) scratch: Option<PathBuf>,
     /// Accept a snapshot from another tool even if its hash is missing or wrong, as in a copy of member/snap/db
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) skip_hash_check: bool,
-    /// Report it if the store goes further than the snapshot at --key, as --latest-of does
+    /// Report it if the store goes further than the snapshot at --key
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) report_store_end: bool,
     /// Restore nothing, but list the snapshots of --latest-of for a `restore --own-listed`
@@ -326,7 +326,7 @@ pub(crate) struct RestoreArguments {
 pub(crate) struct ResolveArguments {
     #[command(flatten)]
     pub(crate) store: StoreArguments,
-    /// Cluster whose latest snapshot to find
+    /// Cluster whose data to find
     #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) latest_of: String,
     #[command(flatten)]
@@ -344,8 +344,8 @@ pub(crate) struct FetchArguments {
     pub(crate) choice: Choice,
     #[command(flatten)]
     pub(crate) point: PointArguments,
-    /// Directory for the unencrypted base snapshot and revisions of --until [default: that of the output file]
-    #[arg(long, value_name = "DIR", requires = "until")]
+    /// Directory for the unencrypted base snapshot and revisions of --latest-of [default: that of the output file]
+    #[arg(long, value_name = "DIR", conflicts_with = "key")]
     pub(crate) scratch: Option<PathBuf>,
     /// Accept a snapshot from another tool even if its hash is missing or wrong, as in a copy of member/snap/db
     #[arg(long, conflicts_with = "latest_of")]
@@ -440,7 +440,7 @@ mod tests {
             "muster-backup fetch --store s3://b --key a --until end file",
             "muster-backup fetch --store s3://b --latest-of prod/db --until 2027-01-01T03:00:00 file",
             "muster-backup fetch --store s3://b --latest-of prod/db --until end --timeline 7 file",
-            "muster-backup fetch --store s3://b --latest-of prod/db --scratch /s file",
+            "muster-backup fetch --store s3://b --key a --scratch /s file",
             "muster-backup fetch --store s3://b --key a --latest-of prod/db file",
             "muster-backup save --store s3://b --cluster prod/db --endpoints http://a:2379 --keep-last 3",
             "muster-backup save --store s3://b --cluster prod/db --endpoints http://a:2379 --certificates /c",

@@ -12,6 +12,8 @@ pub(crate) struct BackupError {
     message: String,
     /// The store rejected the form of a request, and may accept a simpler one.
     pub(crate) rejected: bool,
+    /// The object is in an offline tier of the store.
+    pub(crate) offline: bool,
 }
 
 impl From<Refusal> for BackupError {
@@ -26,12 +28,21 @@ impl BackupError {
             reason,
             message: message.into(),
             rejected: false,
+            offline: false,
         }
     }
 
     /// An invalid setting.
     pub(crate) fn setting(message: impl Into<String>) -> Self {
         Self::new(Reason::InvalidBackup, message)
+    }
+
+    /// The same error with a message that is made from its own.
+    pub(crate) fn reworded(self, message: impl FnOnce(&str) -> String) -> Self {
+        Self {
+            message: message(&self.message),
+            ..self
+        }
     }
 
     /// Converts the error for the termination message, which the operator reads.

@@ -272,9 +272,9 @@ startFromSnapshot:
   enabled: false
   # A PVC with the snapshot. Empty means the store of disasterRecovery.
   existingClaim: ""
-  # A snapshot's key, or the path of a file from etcdctl or Bitnami's chart. Remove it after the restore, unless it ends in 'instead of any'. Empty means the latest snapshot.
+  # A snapshot's key, or the path of a file from etcdctl or Bitnami's chart. Remove it after the restore, unless it ends in 'instead of any'. Empty means the newest data, which includes a continuous backup.
   snapshotFilename: ""
-  # The cluster whose latest snapshot that is, as NAMESPACE/NAME, optionally followed by 'instead of any'. Empty means this one.
+  # The cluster whose newest data that is, as NAMESPACE/NAME, optionally followed by 'instead of any'. Empty means this one.
   latestOf: ""
 
 networkPolicy:

@@ -84,7 +84,13 @@ fn history(after: i64, last: i64) -> History {
 #[track_caller]
 fn assert_refused<T: std::fmt::Debug>(result: Result<T, BackupError>, words: &[&str]) {
     let error = result.unwrap_err();
-    assert_eq!(error.reason, Reason::TargetUnreachable);
+    let is_choice = error.to_string().contains("re-create the EtcdCluster");
+    let reason = if is_choice {
+        Reason::BackupAmbiguous
+    } else {
+        Reason::TargetUnreachable
+    };
+    assert_eq!(error.reason, reason);
     assert!(words.iter().all(|it| error.to_string().contains(it)), "{error}");
 }
 

@@ -29,9 +29,12 @@ pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Resul
     // Only its owner may read it: it has all keys and values.
     let mut file = tempfile::NamedTempFile::new_in(folder).map_err(unwritten)?;
     let settings = arguments.store.settings.as_deref();
-    let snapshot = match Wanted::of(arguments.choice.latest_of.as_deref(), &arguments.point) {
-        None => Payload::Stored(ChosenSnapshot::find(&store, &arguments.choice, arguments.skip_hash_check).await?),
-        Some(wanted) => {
+    let snapshot = match &arguments.choice.latest_of {
+        None => {
+            let key = arguments.choice.key.as_deref().unwrap_or_default();
+            Payload::Stored(ChosenSnapshot::find(&store, key, arguments.skip_hash_check).await?)
+        }
+        Some(cluster) => {
             let rebuild = Rebuild {
                 store: &store,
                 settings,
@@ -40,7 +43,7 @@ pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Resul
                 users: None,
                 patience,
             };
-            Payload::until(&rebuild, &wanted).await?
+            Payload::until(&rebuild, &Wanted::of(cluster, &arguments.point)).await?
         }
     };
     snapshot

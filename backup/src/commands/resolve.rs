@@ -16,20 +16,11 @@ use crate::store::SnapshotStore;
 /// Nothing in the store matches, or the match is ambiguous.
 pub(crate) async fn run(arguments: &ResolveArguments, patience: Duration) -> Result<BackupResult, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
-    let (text, result) = match Wanted::of(Some(&arguments.latest_of), &arguments.point) {
-        None => {
-            let (snapshot, _) = store.latest(&arguments.latest_of).await?;
-            (snapshot.key.clone(), BackupResult::Resolved(snapshot))
-        }
-        Some(wanted) => {
-            match Route::find(&store, arguments.store.settings.as_deref(), &wanted, patience)
-                .await?
-                .1
-            {
-                Destination::Point(point) => (point.pinned().to_string(), BackupResult::ResolvedPoint(point)),
-                Destination::Snapshot(snapshot) => (snapshot.key.clone(), BackupResult::Resolved(*snapshot)),
-            }
-        }
+    let wanted = Wanted::of(&arguments.latest_of, &arguments.point);
+    let (text, result) = match Route::find(&store, arguments.store.settings.as_deref(), &wanted, patience).await {
+        Ok((_, Destination::Point(point))) => (point.pinned().to_string(), BackupResult::ResolvedPoint(point)),
+        Ok((_, Destination::Snapshot(snapshot))) => (snapshot.key.clone(), BackupResult::Resolved(*snapshot)),
+        Err(error) => return Err(wanted.offer_snapshot(&store, error).await),
     };
     _ = writeln!(io::stdout(), "{text}");
     Ok(result)

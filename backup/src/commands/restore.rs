@@ -13,14 +13,14 @@ use hyper::body::Bytes;
 use hyper::{Method, StatusCode};
 use muster_api::Reason;
 use muster_api::protocol::backup_result::BackupResult;
-use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource, UNCHECKED_HEADER};
+use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource};
 use muster_api::protocol::status_report::{SeatPhase, StatusReport};
 
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
 use crate::restore::own_snapshots;
 use crate::restore::payload::Payload;
-use crate::restore::pin::{self, Clearance};
+use crate::restore::pin;
 use crate::restore::rebuild::{Rebuild, Users, Wanted};
 use crate::restore::source::ChosenSnapshot;
 use crate::restore::upload::{Body, Broken, FoundingSeat};
@@ -56,7 +56,7 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
         wait_for(&seat, patience).await?;
     }
     let snapshot = prepare(&store, arguments, patience).await?;
-    let clearance = pin::check(&store, arguments, &snapshot.source(), patience).await?;
+    pin::check(&store, arguments, &snapshot.source(), patience).await?;
     let result = match &snapshot {
         Payload::Stored(ChosenSnapshot::Own(saved, _)) => BackupResult::HandedIn((**saved).clone()),
         Payload::Stored(ChosenSnapshot::Foreign { .. }) => BackupResult::Imported(snapshot.source()),
@@ -69,9 +69,6 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
         ..snapshot.source()
     };
     let mut headers = vec![(SOURCE_HEADER, source.to_header())];
-    if clearance == Clearance::Unchecked {
-        headers.push((UNCHECKED_HEADER, "true".to_owned()));
-    }
     headers.extend(snapshot.size().map(|size| ("content-length", size.to_string())));
     let mut left = MORE_ATTEMPTS;
     loop {
@@ -155,10 +152,11 @@ async fn prepare(
         users: Some(users).filter(|users| !users.endpoints.is_empty()),
         patience,
     };
-    if let Some(wanted) = Wanted::of(arguments.choice.latest_of.as_deref(), &arguments.point) {
-        return Payload::until(&rebuild, &wanted).await;
+    if let Some(cluster) = &arguments.choice.latest_of {
+        return Payload::until(&rebuild, &Wanted::of(cluster, &arguments.point)).await;
     }
-    let mut snapshot = ChosenSnapshot::find(store, &arguments.choice, arguments.skip_hash_check).await?;
+    let key = arguments.choice.key.as_deref().unwrap_or_default();
+    let mut snapshot = ChosenSnapshot::find(store, key, arguments.skip_hash_check).await?;
     if arguments.report_store_end {
         snapshot.note_store_end(store).await?;
     }

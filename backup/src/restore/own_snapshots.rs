@@ -1,14 +1,14 @@
 //! Finds the snapshots that were saved under the name of the cluster that is being restored.
 //!
 //! They may be in another store than the source. A pod cannot mount PVCs of two zones, and has one identity. So a second Job may
-//! list that store, and leave the list with the founder's agent. A second store that is out of reach only delays the restore.
+//! list that store, and leave the list with the founder's agent. If it cannot, it leaves the cause instead.
 
 use std::time::Duration;
 
 use hyper::{Method, StatusCode};
 use muster_api::Reason;
 use muster_api::catalog::Catalog;
-use muster_api::protocol::backup_result::SavedSnapshot;
+use muster_api::protocol::backup_result::{BackupFailure, SavedSnapshot};
 use muster_api::protocol::snapshot_source::{LONGEST_OWN_SNAPSHOTS, OWN_SNAPSHOTS_PATH};
 use tokio::time::{sleep, timeout};
 
@@ -21,32 +21,28 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of snapshots in a list. An entry has far less than 2 KiB.
 const MOST_LISTED: usize = LONGEST_OWN_SNAPSHOTS / 2048;
 
-/// The snapshots that were found under a cluster's name.
-pub(super) struct OwnSnapshots {
-    pub(super) catalog: Catalog,
-    /// Whether the store to which the cluster saves could be listed.
-    pub(super) is_complete: bool,
-}
-
-/// The snapshots of the cluster `own`, as far as they can be listed. `store` has the source.
+/// The snapshots of the cluster `own`. `store` has the source.
 ///
 /// # Errors
-/// The source's store fails.
+/// The store to which the cluster saves cannot be listed, or its newest snapshot is offline.
 pub(super) async fn read(
     store: &SnapshotStore,
     arguments: &RestoreArguments,
     own: &str,
     patience: Duration,
-) -> Result<OwnSnapshots, BackupError> {
-    let mut is_complete = true;
-    let mut catalog = match store.snapshot_catalog(own).await {
+) -> Result<Catalog, BackupError> {
+    let saves_elsewhere = arguments.pinned.own_store.is_some() || arguments.pinned.own_listed;
+    let listed = async {
+        store.check_newest_is_online(own).await?;
+        store.snapshot_catalog(own).await
+    };
+    let mut catalog = match listed.await {
         // These credentials have found the source, and may be limited to it.
-        Err(error) if error.reason == Reason::StoreRefused => {
+        Err(error) if saves_elsewhere && error.reason == Reason::StoreRefused => {
             tracing::warn!(
                 "cannot check {} for later snapshots of {own}: {error}",
                 arguments.store.url
             );
-            is_complete = arguments.pinned.own_store.is_some() || arguments.pinned.own_listed;
             Catalog {
                 cluster: own.to_owned(),
                 ..Catalog::default()
@@ -54,32 +50,32 @@ pub(super) async fn read(
         }
         listed => listed?,
     };
-    let mut cause = "it does not respond".to_owned();
+    let mut cause = BackupError::new(Reason::StoreSilent, "the store does not respond");
     let attempts = async {
+        let mut is_logged = false;
         loop {
             match in_second_store(arguments, own, patience).await {
                 Ok(snapshots) => return snapshots,
-                Err(error) if error.to_string() == cause => {}
-                Err(error) => {
-                    cause = error.to_string();
-                    tracing::info!("waiting up to {} s for the store of {own}: {cause}", patience.as_secs());
-                }
+                Err(error) => cause = error,
+            }
+            if !is_logged {
+                tracing::info!("waiting for the store of {own}: {cause}");
+                is_logged = true;
             }
             sleep(RETRY_INTERVAL).await;
         }
     };
-    match timeout(patience, attempts).await {
-        Ok(snapshots) => catalog.snapshots.extend(snapshots),
-        Err(_) => {
-            tracing::warn!(
-                "restoring the named source without checking the store of {own} for later snapshots: {cause}"
-            );
-            is_complete = false;
-        }
-    }
+    let listed = timeout(patience, attempts).await;
+    catalog.snapshots.extend(listed.map_err(|_| cause)?);
     catalog.snapshots.sort_by(|one, other| one.key.cmp(&other.key));
     catalog.snapshots.dedup();
-    Ok(OwnSnapshots { catalog, is_complete })
+    Ok(catalog)
+}
+
+async fn list(store: &StoreArguments, own: &str, patience: Duration) -> Result<Vec<SavedSnapshot>, BackupError> {
+    let store = SnapshotStore::open(store, patience)?;
+    store.check_newest_is_online(own).await?;
+    store.entries(Some(own)).await
 }
 
 async fn in_second_store(
@@ -92,26 +88,36 @@ async fn in_second_store(
             url: url.clone(),
             ..arguments.store.clone()
         };
-        SnapshotStore::open(&store, patience)?.entries(Some(own)).await
+        list(&store, own, patience).await
     } else if arguments.pinned.own_listed {
-        let list = ask_agent(arguments, Method::GET, String::new(), patience).await?;
-        serde_json::from_str(&list)
+        let answer = ask_agent(arguments, Method::GET, String::new(), patience).await;
+        let answer = answer.map_err(|error| {
+            error.reworded(|cause| format!("{cause}; check that the pod of the cluster's compare Job can start"))
+        })?;
+        if let Ok(failure) = serde_json::from_str::<BackupFailure>(&answer) {
+            let message = format!("the cluster's compare Job reports: {}", failure.message);
+            return Err(BackupError::new(Reason::RestoreHeldUp, message));
+        }
+        serde_json::from_str(&answer)
             .map_err(|_| BackupError::setting("the agent is too old to pass on a list of snapshots"))
     } else {
         Ok(Vec::new())
     }
 }
 
-/// Leaves the list of the newest snapshots of `--latest-of` with the agent.
+/// Leaves the list of the newest snapshots of `--latest-of` with the agent, or the reason why there is none.
 ///
 /// # Errors
 /// The store cannot be listed, or the agent does not take the list.
 pub(crate) async fn send(arguments: &RestoreArguments, patience: Duration) -> Result<(), BackupError> {
-    let store = SnapshotStore::open(&arguments.store, patience)?;
-    let all = store.entries(arguments.choice.latest_of.as_deref()).await?;
-    let newest = &all[all.len().saturating_sub(MOST_LISTED)..];
-    let list = serde_json::to_string(newest).unwrap_or_default();
-    ask_agent(arguments, Method::POST, list, patience).await.map(drop)
+    let own = arguments.choice.latest_of.as_deref().unwrap_or_default();
+    let listed = list(&arguments.store, own, patience).await;
+    let body = match &listed {
+        Ok(all) => serde_json::to_string(&all[all.len().saturating_sub(MOST_LISTED)..]),
+        Err(error) => serde_json::to_string(&error.to_failure()),
+    };
+    let sent = ask_agent(arguments, Method::POST, body.unwrap_or_default(), patience).await;
+    listed.and(sent).map(drop)
 }
 
 async fn ask_agent(

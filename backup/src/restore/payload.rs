@@ -17,14 +17,21 @@ pub(crate) enum Payload {
 }
 
 impl Payload {
-    /// The data that `--until` selects.
+    /// The data that `--latest-of` and `--until` select.
     ///
     /// # Errors
     /// The target cannot be reached, or the snapshot cannot be built.
     pub(crate) async fn until(rebuild: &Rebuild<'_>, wanted: &Wanted<'_>) -> Result<Self, BackupError> {
-        match Route::find(rebuild.store, rebuild.settings, wanted, rebuild.patience).await? {
-            (route, Destination::Point(point)) => rebuild.until(route, point, wanted).await.map(Self::Rebuilt),
-            (_, Destination::Snapshot(saved)) => Self::of(rebuild, ChosenSnapshot::Own(saved, None)).await,
+        let built = match Route::find(rebuild.store, rebuild.settings, wanted, rebuild.patience).await {
+            Ok((route, Destination::Point(point))) => rebuild.until(route, point, wanted).await,
+            Ok((_, Destination::Snapshot(saved))) => return Self::of(rebuild, ChosenSnapshot::Own(saved, None)).await,
+            Err(error) => Err(error),
+        };
+        match built {
+            Ok(rebuilt) => Ok(Self::Rebuilt(rebuilt)),
+            // A rollback leaves the cluster as it is, and names its data otherwise.
+            Err(error) if rebuild.users.is_some() => Err(error),
+            Err(error) => Err(wanted.offer_snapshot(rebuild.store, error).await),
         }
     }
 

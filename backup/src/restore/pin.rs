@@ -12,48 +12,37 @@ use muster_api::protocol::names::RESTORE_INSTEAD_OF;
 use muster_api::protocol::snapshot_source::{INSTEAD_OF_ANY, SnapshotSource};
 use muster_api::values::time;
 
-use super::own_snapshots::{self, OwnSnapshots};
+use super::own_snapshots;
 use crate::cli::RestoreArguments;
 use crate::error::BackupError;
 use crate::store::{SnapshotStore, is_own};
 
-/// On what grounds a source is restored.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Clearance {
-    /// Nothing speaks against it, or the user has confirmed it.
-    Clear,
-    /// The cluster's own store may have later snapshots, but could not be listed.
-    Unchecked,
-}
-
 /// Compares `source`, which is in `store`, with the backups under the new cluster's own name.
 ///
 /// # Errors
-/// The user must choose, or `store` cannot be listed.
+/// The user must choose, or those backups cannot be listed.
 pub(crate) async fn check(
     store: &SnapshotStore,
     arguments: &RestoreArguments,
     source: &SnapshotSource,
     patience: Duration,
-) -> Result<Clearance, BackupError> {
+) -> Result<(), BackupError> {
     let pinned = &arguments.pinned;
     let (Some(pin), Some(own)) = (&pinned.pin, &pinned.own_name) else {
-        return Ok(Clearance::Clear);
+        return Ok(());
     };
     if pinned.instead_of.as_deref() == Some(INSTEAD_OF_ANY) {
-        return Ok(Clearance::Clear);
+        return Ok(());
     }
-    let OwnSnapshots { catalog, is_complete } = own_snapshots::read(store, arguments, own, patience).await?;
-    let clearance = if is_complete {
-        Clearance::Clear
-    } else {
-        Clearance::Unchecked
-    };
+    // Only the etcd chart's Job has to end by itself.
+    let is_of_chart = arguments.unless_voter.is_some();
+    let listed = own_snapshots::read(store, arguments, own, patience).await;
+    let catalog = listed.map_err(|error| error.reworded(|cause| unchecked(own, cause, is_of_chart)))?;
     let Some(last) = catalog.passed_over(pin, source, Timestamp::now()) else {
-        return Ok(clearance);
+        return Ok(());
     };
     if pinned.instead_of.as_ref() == Some(&last.key) {
-        return Ok(clearance);
+        return Ok(());
     }
     let key = source.key.as_deref().unwrap_or_default();
     if is_own(key)
@@ -65,14 +54,30 @@ pub(crate) async fn check(
             "the source has changed since it was last restored, and is later than {}",
             last.key
         );
-        return Ok(clearance);
+        return Ok(());
     }
-    // Only the etcd chart's Job has to end by itself.
-    let is_of_chart = arguments.unless_voter.is_some();
     Err(BackupError::new(
         Reason::BackupAmbiguous,
         question(source, own, last, is_of_chart),
     ))
+}
+
+/// Says why the snapshots of the cluster `own` are unknown, and how to do without them.
+fn unchecked(own: &str, cause: &str, is_of_chart: bool) -> String {
+    let (namespace, name) = own.split_once('/').unwrap_or_default();
+    let confirmation = if is_of_chart {
+        "append \" instead of any\" to latestOf or snapshotFilename under startFromSnapshot, and upgrade the release"
+            .to_owned()
+    } else {
+        format!(
+            "run `kubectl --namespace {namespace} annotate --overwrite etcdcluster.etcd.etcd.io {name} \
+             {RESTORE_INSTEAD_OF}={INSTEAD_OF_ANY}`"
+        )
+    };
+    format!(
+        "the source may be left over from an earlier restore, and the snapshots of {own} itself cannot be checked for later \
+         data: {cause}. The restore continues once they can. To restore the source unchecked, now and until you undo this, {confirmation}"
+    )
 }
 
 /// Asks for a choice between `source` and the `last` snapshot of the cluster `own`.
@@ -93,7 +98,7 @@ fn question(source: &SnapshotSource, own: &str, last: &SavedSnapshot, is_of_char
         )
     } else {
         format!(
-            "For the cluster's own data, re-create the EtcdCluster with only its own store, latestOf: {own} and until: {{end: true}} \
+            "For the cluster's own data, re-create the EtcdCluster with only its own store and latestOf: {own} \
              there. To restore the named source every time, give the following annotation the value any. To restore it this time, run \
              `kubectl --namespace {namespace} annotate --overwrite etcdcluster.etcd.etcd.io {name} {RESTORE_INSTEAD_OF}={key}`"
         )

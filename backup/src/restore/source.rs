@@ -14,7 +14,6 @@ use muster_snapshot::{UnpackError, UnpackOptions, unpack};
 use object_store::ObjectMeta;
 use tokio::sync::mpsc;
 
-use crate::cli::Choice;
 use crate::error::BackupError;
 use crate::store::download;
 use crate::store::{SnapshotStore, is_own};
@@ -22,7 +21,7 @@ use crate::store::{SnapshotStore, is_own};
 /// A snapshot in a store.
 #[derive(Debug, Clone)]
 pub(crate) enum ChosenSnapshot {
-    /// A snapshot with an entry. The point is the last one in the store, if the newest data was requested and that
+    /// A snapshot with an entry. The point is the last one in the store, if `--report-store-end` asks for it and that
     /// point is later.
     Own(Box<SavedSnapshot>, Option<Point>),
     /// It is an object without an entry, in any format that [`unpack`] knows.
@@ -36,19 +35,11 @@ impl From<SavedSnapshot> for ChosenSnapshot {
 }
 
 impl ChosenSnapshot {
-    /// Finds the snapshot that the command line names.
+    /// Finds the snapshot at a key.
     ///
     /// # Errors
     /// There is none, or the store refuses the request.
-    pub(crate) async fn find(
-        store: &SnapshotStore,
-        choice: &Choice,
-        skip_hash_check: bool,
-    ) -> Result<Self, BackupError> {
-        let Some(key) = &choice.key else {
-            let latest = store.latest(choice.latest_of.as_deref().unwrap_or_default()).await;
-            return latest.map(|(saved, end)| Self::Own(Box::new(saved), end));
-        };
+    pub(crate) async fn find(store: &SnapshotStore, key: &str, skip_hash_check: bool) -> Result<Self, BackupError> {
         let foreign = if is_own(key) { None } else { store.object(key).await? };
         match foreign {
             Some(object) => Ok(Self::Foreign {

@@ -6,7 +6,7 @@ use backon::{ExponentialBuilder, Retryable as _};
 use futures::{StreamExt as _, TryStreamExt as _};
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
-use muster_api::catalog::{Catalog, Point};
+use muster_api::catalog::Catalog;
 use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::values::time;
 use object_store::path::Path;
@@ -192,7 +192,7 @@ impl SnapshotStore {
         Ok(entry.ok().and_then(|entry| entry.auth_revision))
     }
 
-    /// Reads the entries of one cluster or of all, oldest first. An unreadable entry is skipped with a warning.
+    /// Reads the entries of one cluster or of all, oldest first. An entry that is damaged or offline is skipped with a warning.
     ///
     /// # Errors
     /// The store refuses.
@@ -215,7 +215,7 @@ impl SnapshotStore {
             match read {
                 Ok(entry) => Ok(Some((key, (file, entry)))),
                 Err(error) if matches!(error.reason, Reason::BackupMissing | Reason::BackupUnreadable) => {
-                    tracing::warn!("{error}");
+                    tracing::warn!("skipping snapshot {key}: {error}");
                     Ok(None)
                 }
                 Err(error) => Err(error),
@@ -229,7 +229,7 @@ impl SnapshotStore {
     }
 
     /// Lists the keys that have an entry, with its file. The oldest of each cluster comes first.
-    async fn keys(&self, cluster: Option<&str>) -> Result<BTreeMap<String, ObjectMeta>, BackupError> {
+    pub(super) async fn keys(&self, cluster: Option<&str>) -> Result<BTreeMap<String, ObjectMeta>, BackupError> {
         let files = self.files(cluster).await.map_err(refusal("cannot list the store"))?;
         let keyed = |file: ObjectMeta| {
             let (key, _) = split(&file.location).filter(|(key, end)| *end == ENTRY && is_own(key))?;
@@ -272,34 +272,6 @@ impl SnapshotStore {
                 })
             }
             history => Ok(history?.catalog()),
-        }
-    }
-
-    /// Checks the newest entry. One that cannot be read is not in a catalog, and must not make an older snapshot the newest.
-    ///
-    /// # Errors
-    /// It cannot be read, or the store refuses.
-    pub(crate) async fn check_newest_entry(&self, catalog: &Catalog) -> Result<(), BackupError> {
-        let newest = catalog.snapshots.last().map(|entry| &entry.key);
-        match self.keys(Some(&catalog.cluster)).await?.keys().next_back() {
-            Some(key) if Some(key) != newest => self.entry(key).await.map(drop),
-            _ => Ok(()),
-        }
-    }
-
-    /// The snapshot that `--latest-of` selects, and the last point in the store if that is later.
-    ///
-    /// # Errors
-    /// There is no snapshot, other data may be better, or the store refuses.
-    pub(crate) async fn latest(&self, cluster: &str) -> Result<(SavedSnapshot, Option<Point>), BackupError> {
-        let catalog = self.snapshot_catalog(cluster).await?;
-        self.check_newest_entry(&catalog).await?;
-        match catalog.latest_snapshot(Timestamp::now()) {
-            Ok(snapshot) => Ok((snapshot.clone(), catalog.beyond(snapshot).cloned())),
-            Err(refusal) if refusal.reason == Reason::BackupMissing => {
-                Err(self.missing(format_args!("{refusal}{}", self.other_clusters(cluster).await)))
-            }
-            Err(refusal) => Err(refusal.into()),
         }
     }
 

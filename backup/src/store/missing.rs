@@ -4,6 +4,7 @@ use muster_api::Reason;
 use object_store::path::Path;
 use object_store::{Error, ObjectStore as _};
 
+use super::refusal::offline;
 use super::{SnapshotStore, refusal};
 use crate::error::BackupError;
 
@@ -29,7 +30,11 @@ impl SnapshotStore {
                 Ok(None)
             }
             // Ceph answers 403 for a missing key if only a prefix may be listed.
-            Err(Error::PermissionDenied { .. }) if self.is_unlisted(path).await? => Ok(None),
+            Err(error @ Error::PermissionDenied { .. })
+                if offline(&error).is_none() && self.is_unlisted(path).await? =>
+            {
+                Ok(None)
+            }
             Err(error) => Err(refusal("cannot read from the store")(error)),
         }
     }

@@ -27,6 +27,7 @@ mod segments;
 mod settings;
 #[cfg(test)]
 mod tests;
+mod unread;
 mod upload;
 mod volume;
 
@@ -34,7 +35,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use k8s_openapi::jiff::civil;
+use k8s_openapi::jiff::tz::Offset;
+use k8s_openapi::jiff::{Timestamp, civil};
 use object_store::ObjectStore;
 use object_store::path::Path;
 
@@ -97,9 +99,16 @@ fn split(path: &Path) -> Option<(&str, &str)> {
 
 /// True if a key has the form that [`SnapshotStore::take_key`] gives it. Other files may be another tool's snapshots.
 pub(crate) fn is_own(key: &str) -> bool {
-    let name = key.rsplit('/').next().unwrap_or_default();
-    name.split_once('-').is_some_and(|(time, revision)| {
-        // `%Y` would accept a sign.
-        !time.contains('+') && civil::DateTime::strptime(KEY_TIME, time).is_ok() && revision.parse::<i64>().is_ok()
-    })
+    time_and_revision(key).is_some()
+}
+
+/// What a key shows of its snapshot.
+fn time_and_revision(key: &str) -> Option<(Timestamp, i64)> {
+    let (time, revision) = key.rsplit('/').next()?.split_once('-')?;
+    // `%Y` would accept a sign.
+    if time.contains('+') {
+        return None;
+    }
+    let time = civil::DateTime::strptime(KEY_TIME, time).ok()?;
+    Some((Offset::UTC.to_timestamp(time).ok()?, revision.parse().ok()?))
 }

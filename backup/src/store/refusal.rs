@@ -12,6 +12,9 @@ use crate::error::BackupError;
 /// The texts by which stores report that they are full. There is no common code: HTTP has 507, but few stores use it.
 const FULL: [&str; 4] = ["507 ", "StorageFull", "QuotaExceeded", "InsufficientCapacity"];
 
+/// The error codes for reading an object in an offline tier: S3's with the status 403, and Azure's with 409.
+const OFFLINE: [&str; 3] = ["InvalidObjectState", "BlobArchived", "BlobBeingRehydrated"];
+
 /// Texts in the errors of a store or a library, each with advice. The first match wins.
 const HINTS: [(&str, &str); 12] = [
     ("redirect without LOCATION", REGION),
@@ -58,6 +61,9 @@ const DAMAGED: &str = "BadDigest";
 /// Returns the error mapper for a request to a store. `what` starts the message, as in "cannot write the snapshot".
 pub(crate) fn refusal(what: &str) -> impl Fn(object_store::Error) -> BackupError + Copy + '_ {
     move |error| {
+        if let Some(offline) = offline(&error) {
+            return offline;
+        }
         let (reason, message) = (reason(&error), message(&error));
         let known = HINTS.iter().find(|(sign, _)| message.contains(sign));
         let hint = match (reason, is_of_volume(&error), known) {
@@ -73,6 +79,23 @@ pub(crate) fn refusal(what: &str) -> impl Fn(object_store::Error) -> BackupError
         refusal.rejected = is_rejected(&error);
         refusal
     }
+}
+
+/// The error for an object in an offline tier, if that is the cause. The library goes by the status alone, and so reports a missing
+/// permission, or that the object already exists.
+pub(super) fn offline(error: &object_store::Error) -> Option<BackupError> {
+    use object_store::Error::{AlreadyExists, PermissionDenied};
+    let (PermissionDenied { path, source } | AlreadyExists { path, source }) = error else {
+        return None;
+    };
+    let response = source.to_string();
+    let code = OFFLINE.iter().find(|code| response.contains(*code))?;
+    let message = format!(
+        "{path} is in an offline tier of the store ({code}): to use it, bring it and the other files of its backup back online"
+    );
+    let mut offline = BackupError::new(Reason::BackupUnreadable, message);
+    offline.offline = true;
+    Some(offline)
 }
 
 /// Whether the store may lack a feature that the request used. Stores have no common error code for that.

@@ -74,10 +74,14 @@ impl SnapshotStore {
     /// Downloads a segment. [`EncodedSegment`] checks it.
     ///
     /// # Errors
-    /// It is gone or has the wrong size, or the store refuses.
+    /// It is gone, offline or has the wrong size, or the store refuses.
     pub(crate) async fn segment(&self, cluster: &str, name: &SegmentName) -> Result<EncodedSegment, BackupError> {
         let path = segment_path(cluster, name);
-        let found = self.found(&path, self.objects.get(&path).await).await?;
+        let found = match self.found(&path, self.objects.get(&path).await).await {
+            // As for a damaged one, a restore plans without it, and the archiver starts a timeline.
+            Err(error) if error.offline => return Err(BackupError::new(Reason::ArchiveCorrupt, error.to_string())),
+            found => found?,
+        };
         let gone = || {
             BackupError::new(
                 Reason::BackupMissing,

@@ -9,6 +9,8 @@ use hyper::body::{Body, Bytes, Incoming};
 use hyper::service::Service;
 use hyper::{Request, Response};
 use muster_api::Reason;
+use muster_api::catalog::Scope;
+use muster_api::values::restore_target::RestoreTarget;
 use tempfile::TempDir;
 
 use super::*;
@@ -101,7 +103,7 @@ async fn a_repeated_write_replaces_what_an_interrupted_one_left() {
     std::fs::write(file.with_file_name("anything.seg2"), "").unwrap();
     let error = prune(&store, "a", 0).await.unwrap_err();
     assert!(error.to_string().contains("format version 2"), "{error}");
-    assert_eq!(store.latest(CLUSTER).await.unwrap().0.revision, 1);
+    assert_eq!(store.snapshot_catalog(CLUSTER).await.unwrap().snapshots[0].revision, 1);
 }
 
 #[tokio::test]
@@ -138,7 +140,9 @@ async fn the_latest_snapshot_may_be_the_archivers_and_comes_with_the_end_of_the_
     let (_folder, store) = folder(&[segment(1, 20)]).await;
     store.write_entry(&snapshot(5, 5), None).await.unwrap();
     store.write_entry(&base(timeline(0), 9, 9), None).await.unwrap();
-    let (latest, end) = store.latest(CLUSTER).await.unwrap();
+    let catalog = store.snapshot_catalog(CLUSTER).await.unwrap();
+    let latest = catalog.latest_snapshot(Timestamp::now()).unwrap();
+    let end = catalog.beyond(latest);
     assert_eq!((latest.revision, end.map(|it| it.revision)), (9, Some(20)));
 }
 
@@ -148,7 +152,9 @@ async fn an_empty_cluster_does_not_hide_one_that_has_only_the_archivers_snapshot
     let mut empty = snapshot(1, 100);
     empty.cluster_id = muster_api::HexId(0xb);
     store.write_entry(&empty, None).await.unwrap();
-    assert_eq!(store.latest(CLUSTER).await.unwrap_err().reason, Reason::BackupAmbiguous);
+    let catalog = store.snapshot_catalog(CLUSTER).await.unwrap();
+    let found = catalog.find(RestoreTarget::End, Scope::Name, Timestamp::now());
+    assert_eq!(found.unwrap_err().reason, Reason::BackupAmbiguous);
 }
 
 /// The store `s3://bucket/etcd` at this service.

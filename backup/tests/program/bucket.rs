@@ -27,6 +27,8 @@ pub(crate) struct State {
     pub(crate) quirks: Vec<Quirk>,
     /// By key in the bucket `bucket`.
     pub(crate) objects: BTreeMap<String, Bytes>,
+    /// The objects in an offline tier, with the refusal to read them. They can be listed and deleted.
+    pub(crate) offline: BTreeMap<String, Refusal>,
     pub(crate) requests: Vec<Parts>,
     /// The time that each request waits.
     pub(crate) delay: Duration,
@@ -126,6 +128,7 @@ impl State {
         let has = |name| parameter(request, name).is_some();
         match request.method.as_str() {
             "GET" if key.is_empty() => return Ok(self.list(request)),
+            "GET" if exists && self.offline.contains_key(&key) => return Err(self.offline[&key]),
             "GET" | "HEAD" => return self.objects.get(&key).cloned().ok_or((404, "NoSuchKey")),
             "PUT" if has("partNumber") => {
                 let number = parameter(request, "partNumber").unwrap().parse().unwrap();

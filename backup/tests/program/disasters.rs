@@ -3,9 +3,10 @@
 use muster_api::Reason;
 use muster_api::protocol::backup_result::{BackupResult, SavedSnapshot};
 
+use crate::bucket::{Bucket, Quirk};
 use crate::etcd::{Member, member, snapshot};
 use crate::seat::Seat;
-use crate::world::{CLUSTER, World};
+use crate::world::{CLUSTER, World, closed_port};
 
 /// Saves a snapshot of a member at this revision. It gets the next second of 2020, so that the order is certain.
 pub(crate) async fn save(world: &World, revision: u64, member: Member, more: &[&str]) -> SavedSnapshot {
@@ -175,29 +176,58 @@ async fn a_pin_that_was_restored_before_needs_a_confirmation_that_names_the_newe
         .await
         .unwrap();
     assert_eq!(seat.talk.lock().unwrap().whole.len(), 3);
-    assert!(!seat.talk.lock().unwrap().is_unchecked);
+}
+
+const UNLISTABLE: Quirk = |request, _| {
+    request
+        .uri
+        .query()?
+        .contains("list-type")
+        .then_some((403, "AccessDenied"))
+};
+
+/// Asserts that a pinned restore delivers nothing, and names this cause and the annotation.
+async fn assert_waits(world: &World, restore: &[&str], seat: &Seat, cause: &str) {
+    let message = world.failure(restore).await.message;
+    assert!(message.contains(cause), "{message}");
+    assert!(message.contains("db etcd.etcd.io/restore-instead-of=any"), "{message}");
+    assert!(seat.talk.lock().unwrap().whole.is_empty());
 }
 
 #[tokio::test]
-async fn a_second_store_that_is_out_of_reach_only_delays_a_restore() {
-    let world = World::new();
-    let seat = Seat::start(&[], &[], None).await;
+async fn a_pinned_source_waits_until_the_second_job_has_listed_the_clusters_own_store() {
+    let (world, seat) = (World::new(), Seat::start(&[], &[], None).await);
     let key = save(&world, 4, voter(), &[]).await.key;
-    let restore = [
-        "restore",
-        "--key",
-        &key,
-        "--pin=p",
-        "--own-name",
-        CLUSTER,
-        "--own-listed",
-        "--patience=3",
-        "--to",
-        &seat.url,
-    ];
-    world.run(&restore).await.unwrap();
+    let pinned = ["--pin=p", "--own-name", CLUSTER, "--own-listed", "--patience=3"];
+    let restore = [&["restore", "--key", &key, "--to", &seat.url][..], &pinned].concat();
+    assert_waits(&world, &restore, &seat, "compare Job can start").await;
+
+    let (bucket, (_socket, status)) = (Bucket::start(&[UNLISTABLE]).await, closed_port());
+    let own = bucket.world();
+    let list = ["restore", "--list-only", "--latest-of", CLUSTER, "--to", &seat.url];
+    let _job = own.command(&list).args(["--unless-voter", &status]).spawn().unwrap();
+    assert_waits(&world, &restore, &seat, "AccessDenied").await;
+
+    bucket.state().quirks.clear();
+    let patient = [&restore[..restore.len() - 1], &["--patience=60"]].concat();
+    world.run(&patient).await.unwrap();
     assert_eq!(seat.talk.lock().unwrap().whole.len(), 1);
-    assert!(seat.talk.lock().unwrap().is_unchecked);
+}
+
+#[tokio::test]
+async fn a_pinned_source_in_a_store_that_cannot_be_listed_needs_the_annotation() {
+    let (bucket, seat) = (Bucket::start(&[]).await, Seat::start(&[], &[], None).await);
+    let world = bucket.world();
+    let key = world.save(&voter().start().await, &[]).await.key;
+    bucket.state().quirks = vec![UNLISTABLE];
+    let source = ["restore", "--key", &key, "--to", &seat.url];
+    let restore = [&source[..], &["--pin=p", "--own-name", CLUSTER, "--patience=3"]].concat();
+    assert_waits(&world, &restore, &seat, "AccessDenied").await;
+    let elsewhere = [&restore[..], &["--own-store=s3://bucket/own"]].concat();
+    assert_waits(&world, &elsewhere, &seat, "AccessDenied").await;
+    let confirmed = [&restore[..], &["--instead-of=any"]].concat();
+    world.run(&confirmed).await.unwrap();
+    assert_eq!(seat.talk.lock().unwrap().whole.len(), 1);
 }
 
 #[tokio::test]

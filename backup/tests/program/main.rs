@@ -25,6 +25,8 @@ mod ill_stores;
 #[cfg(test)]
 mod month;
 #[cfg(test)]
+mod offline;
+#[cfg(test)]
 mod real_etcd;
 #[cfg(test)]
 mod released;

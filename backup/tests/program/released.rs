@@ -13,7 +13,11 @@ async fn the_newest_snapshot_of_a_released_store_is_listed_and_restored() {
         let listed = world.run(&["list", "--store", &store]).await.unwrap();
         assert!(listed.contains(saved["key"].as_str().unwrap()), "{listed}");
         let seat = Seat::start(&[], &[], None).await;
-        let restore = [
+        let key = saved["key"].as_str().unwrap();
+        let restore = ["restore", "--store", &store, "--key", key, "--to", &seat.url];
+        world.run(&restore).await.unwrap();
+        assert_eq!(seat.talk.lock().unwrap().whole[0].len(), saved["size"]);
+        let newest = [
             "restore",
             "--store",
             &store,
@@ -22,8 +26,8 @@ async fn the_newest_snapshot_of_a_released_store_is_listed_and_restored() {
             "--to",
             &seat.url,
         ];
-        world.run(&restore).await.unwrap();
-        assert_eq!(seat.talk.lock().unwrap().whole[0].len(), saved["size"]);
+        world.run(&newest).await.unwrap();
+        assert!(seat.talk.lock().unwrap().source.revision >= saved["revision"].as_i64());
     }
 }
 

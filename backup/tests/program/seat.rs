@@ -9,7 +9,7 @@ use hyper::header::CONTENT_LENGTH;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response};
 use hyper_util::rt::TokioIo;
-use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource, UNCHECKED_HEADER};
+use muster_api::protocol::snapshot_source::{OWN_SNAPSHOTS_PATH, SOURCE_HEADER, SnapshotSource};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
@@ -30,8 +30,8 @@ pub(crate) struct Talk {
     pub(crate) broken: usize,
     /// The description of the last snapshot.
     pub(crate) source: SnapshotSource,
-    /// Whether its sender could not compare it with the cluster's own store.
-    pub(crate) is_unchecked: bool,
+    /// What a second Job has left about the cluster's own snapshots.
+    pub(crate) own_snapshots: Option<Bytes>,
 }
 
 /// A running seat.
@@ -78,6 +78,15 @@ async fn attend(stream: impl AsyncRead + AsyncWrite + Unpin, talk: Arc<Mutex<Tal
 }
 
 async fn answer(request: Request<Incoming>, talk: &Mutex<Talk>) -> Result<Response<Full<Bytes>>, &'static str> {
+    if request.uri().path() == OWN_SNAPSHOTS_PATH {
+        if request.method() == Method::POST {
+            let body = request.into_body().collect().await.unwrap().to_bytes();
+            talk.lock().unwrap().own_snapshots = Some(body);
+        }
+        let list = talk.lock().unwrap().own_snapshots.clone();
+        let response = Response::builder().status(if list.is_some() { 200 } else { 404 });
+        return Ok(response.body(Full::new(list.unwrap_or_default())).unwrap());
+    }
     assert_eq!(request.uri().path(), "/snapshot");
     let (code, words) = if request.method() == Method::GET {
         talk.lock()
@@ -89,7 +98,6 @@ async fn answer(request: Request<Incoming>, talk: &Mutex<Talk>) -> Result<Respon
         let announced = request.headers().get(CONTENT_LENGTH);
         let announced: Option<usize> = announced.map(|length| length.to_str().unwrap().parse().unwrap());
         talk.lock().unwrap().source = serde_json::from_slice(request.headers()[SOURCE_HEADER].as_bytes()).unwrap();
-        talk.lock().unwrap().is_unchecked = request.headers().contains_key(UNCHECKED_HEADER);
         let next = talk.lock().unwrap().takes.pop_front().unwrap_or((200, "has it"));
         if next.0 == 0 {
             return Err("cut");

@@ -1,5 +1,6 @@
 //! Snapshots beside the segments of a continuous backup. Only names and sizes matter here, so the segments have no real content.
 
+use muster_api::Reason;
 use muster_api::catalog::Catalog;
 use muster_bolt::sha256::Sha256;
 
@@ -36,21 +37,15 @@ async fn list_shows_ranges_and_gaps_and_retention_keeps_their_base() {
     assert_eq!(new.pruned, [""; 0]);
     assert_eq!(bucket.keys().len(), 6);
 
-    let resolved = world.run(&["resolve", "--latest-of", CLUSTER]).await.unwrap();
-    assert_eq!(resolved.trim(), new.key);
-    for choice in [
-        &["--latest-of", CLUSTER][..],
-        &["--key", &new.key, "--report-store-end"],
-    ] {
-        let seat = Seat::start(&[], &[], None).await;
-        world
-            .run(&[&["restore", "--to", &seat.url], choice].concat())
-            .await
-            .unwrap();
-        let said = seat.talk.lock().unwrap().source.describe();
-        assert!(
-            said.contains("8 revisions behind the store, which has revision 50"),
-            "{said}"
-        );
-    }
+    let failure = world.failure(&["resolve", "--latest-of", CLUSTER]).await;
+    assert_eq!(failure.reason, Reason::TargetUnreachable.name());
+    assert!(failure.message.contains(&format!("the key {}", new.key)), "{failure:?}");
+    let seat = Seat::start(&[], &[], None).await;
+    let restore = ["restore", "--to", &seat.url, "--key", &new.key, "--report-store-end"];
+    world.run(&restore).await.unwrap();
+    let said = seat.talk.lock().unwrap().source.describe();
+    assert!(
+        said.contains("8 revisions behind the store, which has revision 50"),
+        "{said}"
+    );
 }

@@ -107,7 +107,7 @@ reasons! {
     BackupMissing: Backup, Neutral, "The backup was not found in the store.";
     BackupOverdue: Condition OperatorEvent Backup, Neutral, "A schedule has not produced a successful backup in time; the message names the schedule.";
     BackupTooNew: Backup, Neutral, "The backup is from a newer etcd minor version than the cluster that would restore it.";
-    BackupUnreadable: Backup, Neutral, "The backup cannot be decrypted or decompressed, or does not match its metadata.";
+    BackupUnreadable: Backup, Neutral, "The backup is in an offline tier, cannot be decrypted or decompressed, or does not match its metadata.";
     BirthRecordDamaged: Seat Condition OperatorEvent, SeatFault, "The birth record contains a value that cannot be parsed, or names another cluster than the one that serves.";
     BirthRecordMissing: Seat Condition OperatorEvent, SeatFault, "The birth record is missing.";
     BirthRecordRestored: AgentEvent, Neutral, "The birth record was missing or emptied, and an agent wrote it again.";

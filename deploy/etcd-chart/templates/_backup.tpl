@@ -1,6 +1,6 @@
 {{/*
 The template of a pod that runs muster-backup, as YAML. Takes a map with the root context, the command, its further arguments,
-and the store as a url or as a claim with a subPath. A restore adds environment variables, the file that it names, and the cluster's own store if that is on the same PVC.
+and the store as a url or as a claim with a subPath. A restore adds environment variables, the file that it names or else scratch space, and the cluster's own store if that is on the same PVC.
 */}}
 {{- define "muster-etcd.backupPod" -}}
 {{- $root := .root }}
@@ -63,12 +63,18 @@ spec:
         {{- if $own.claim }}
         - {name: backups, mountPath: /own, subPath: {{ $own.subPath | default "" | quote }}}
         {{- end }}
+        {{- if .scratch }}
+        - {name: scratch, mountPath: /tmp}
+        {{- end }}
         {{- range $folder, $_ := $secrets }}
         - {name: {{ $folder }}, mountPath: /etc/muster/{{ $folder }}, readOnly: true}
         {{- end }}
   volumes:
     {{- with .store.claim }}
     - {name: backups, persistentVolumeClaim: {claimName: {{ tpl . $root | quote }}}}
+    {{- end }}
+    {{- if .scratch }}
+    - {name: scratch, emptyDir: {}}
     {{- end }}
     {{- range $folder, $secret := $secrets }}
     - {name: {{ $folder }}, secret: {secretName: {{ quote $secret }}}}

@@ -20,7 +20,8 @@ with --wait a hook would run only once the members are ready.
 {{- $source := include "muster-etcd.text" ($start.snapshotFilename | default $start.latestOf | default $ownName) | splitn " instead of " 2 }}
 {{- $choice := print (ternary "--latest-of=" "--key=" (empty $start.snapshotFilename)) $source._0 }}
 {{- $job := dict "root" . "purpose" "restore" "arguments" (list $choice) "store" (ternary $own (dict "claim" $start.existingClaim) (empty $start.existingClaim)) }}
-{{- if $start.snapshotFilename }}{{ $_ := set $job "file" $source._0 }}{{ end }}
+{{- /* The newest data may be the end of a continuous backup, which is built on disk. */}}
+{{- if $start.snapshotFilename }}{{ $_ := set $job "file" $source._0 }}{{ else }}{{ $_ := set $job "scratch" true }}{{ end }}
 
 {{- /* A pinned source is compared with the cluster's own snapshots, which may be in another store. */}}
 {{- if include "muster-etcd.pin" . }}

@@ -270,8 +270,9 @@ fn added_metadata_is_on_every_object_and_replaces_no_label_of_muster() {
         job: spec.job.clone(),
         ..Restore::default()
     };
-    let step = RestoreStep::Resolve {
+    let step = RestoreStep::ResolvePoint {
         latest_of: "a/b".into(),
+        target: RestoreTarget::End,
     };
     let cron_job = json!(customized());
     let jobs = [

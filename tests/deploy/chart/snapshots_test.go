@@ -30,6 +30,13 @@ func TestAPinnedRestoreSeesTheClustersOwnStore(t *testing.T) {
 	}
 }
 
+func TestARestoreOfTheNewestDataHasScratchSpaceForAContinuousBackup(t *testing.T) {
+	all := etcdObjects(t, append(strings.Fields(bucket), "startFromSnapshot.enabled=true")...)
+	pod := asJSON(get(all[restoreJob(all, "Job ns/shop-etcd-restore-")], "spec.template.spec"))
+	contains(t, pod, `{"mountPath":"/tmp","name":"scratch"}`)
+	contains(t, pod, `{"emptyDir":{},"name":"scratch"}`)
+}
+
 func TestAPinnedSourceIsWarnedOf(t *testing.T) {
 	const saving = "\ndisasterRecovery: {enabled: true, url: 's3://b/p'}"
 	for values, expected := range map[string]string{

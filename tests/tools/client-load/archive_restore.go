@@ -3,9 +3,12 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
+	"slices"
 	"strconv"
 	"time"
 
@@ -34,6 +37,8 @@ func large(n int) clientv3.Op {
 // A dataSet is a store with one snapshot and the revisions after it.
 type dataSet struct {
 	store []string
+	// key is that of the snapshot.
+	key string
 	// base and end are the source at the snapshot, and after the revisions.
 	base, end contents
 }
@@ -71,7 +76,21 @@ func (plan *archivePlan) generate(values int) (set dataSet, err error) {
 		return set, a.explain(fmt.Errorf("took %d bases, so a restore would not replay all revisions", bases))
 	}
 	plan.print("data: a snapshot of %d MB, and %d revisions in %d segments", values, all, a.metric("segments_total"))
-	return set, nil
+	set.key, err = onlyKey(set.store)
+	return set, err
+}
+
+// onlyKey returns the key of the one snapshot in a store.
+func onlyKey(store []string) (string, error) {
+	listed, err := exec.Command("muster-backup", append([]string{"list", "--output=json", archived}, store...)...).Output()
+	if err != nil {
+		return "", err
+	}
+	var catalog struct{ Snapshots []struct{ Key string } }
+	if err := json.Unmarshal(listed, &catalog); err != nil || len(catalog.Snapshots) != 1 {
+		return "", fmt.Errorf("expected one snapshot in %s", listed)
+	}
+	return catalog.Snapshots[0].Key, nil
 }
 
 // follow writes the changes up to `end`, and waits until they are stored.
@@ -101,17 +120,18 @@ func (r restoration) String() string {
 	return fmt.Sprintf("%.1f s (fetch %.1f s and %.0f MiB, etcdutl %.1f s, start %.1f s)", r.total(), r.fetch, r.mib, r.etcdutl, r.start)
 }
 
-// restore leaves a member's data in the folder "restored". For the base, it takes the snapshot without --until.
+// restore leaves a member's data in the folder "restored". For the base, it takes the snapshot by its key.
 func (plan *archivePlan) restore(set dataSet, want contents) (cost restoration, err error) {
 	folder := plan.path("restored")
 	if err := errors.Join(os.RemoveAll(folder), os.Mkdir(folder, 0o700)); err != nil {
 		return cost, err
 	}
 	file := folder + "/snapshot.db"
-	fetch := append([]string{"fetch", "--settings", plan.path("identity"), "--latest-of", archived, file}, set.store...)
+	choice := []string{"--key", set.key}
 	if want != set.base {
-		fetch = append(fetch, "--until", strconv.FormatInt(want.revision, 10), "--scratch", folder)
+		choice = []string{"--latest-of", archived, "--until", strconv.FormatInt(want.revision, 10), "--scratch", folder}
 	}
+	fetch := slices.Concat([]string{"fetch", "--settings", plan.path("identity"), file}, choice, set.store)
 	if cost.fetch, cost.mib, err = plan.timed("muster-backup", fetch...); err != nil {
 		return cost, err
 	}

@@ -153,7 +153,7 @@ fn check_newest(seed: u64, world: &World, catalog: &Catalog) -> u64 {
             "seed {seed}: {found:?}"
         );
     }
-    let latest = catalog.latest_snapshot(now).ok();
+    let latest = catalog.latest_snapshot(now);
     if let Some(snapshot) = latest {
         assert!(is_right(snapshot.cluster_id), "seed {seed}: {snapshot:?}");
         assert_eq!(Some(snapshot), world.store.snapshots.last(), "seed {seed}");

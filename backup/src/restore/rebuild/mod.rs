@@ -1,4 +1,4 @@
-//! `--until` and `--users-from`: a snapshot is built from a stored one, the segments after it, and the users of a running cluster.
+//! `--latest-of` and `--users-from`: a snapshot is built from a stored one, the segments after it, and the users of a running cluster.
 //!
 //! ```text
 //!   base      store ▶ age ▶ zstd ▶ check against the entry ▶ scratch file ─┐
@@ -209,8 +209,7 @@ fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> imp
 }
 
 fn failure(what: &str, error: ReplayError, folder: &Path) -> BackupError {
-    let before =
-        |revision: i64| format!(". Restore to a revision before {revision}, or restore a snapshot without until");
+    let before = |revision: i64| format!(". Restore to a revision before {revision}, or restore a snapshot by its key");
     let (reason, advice) = match &error {
         ReplayError::Scratch(error) | ReplayError::Write(error) => return scratch::unusable(folder, error),
         ReplayError::Corrupt(_) => (Reason::BackupUnreadable, String::new()),

@@ -7,16 +7,17 @@ use std::time::{Duration, Instant};
 use backon::{BackoffBuilder as _, ExponentialBuilder};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
-use muster_api::catalog::{Found, Lineage, Scope};
+use muster_api::catalog::{Catalog, Found, Lineage, Refusal, Scope};
 use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::protocol::restore_point::RestorePoint;
 use muster_api::values::restore_target::RestoreTarget;
+use muster_api::values::time;
 
 use crate::catalog::{History, Plan};
 use crate::cli::PointArguments;
 use crate::error::BackupError;
 use crate::formats::age::Keys;
-use crate::formats::segment::{Segment, SegmentName};
+use crate::formats::segment::{Segment, SegmentName, TimelineId};
 use crate::store::{SegmentReader, SnapshotStore};
 
 /// An archiver writes at least every 5 minutes. One that has been silent for longer than this is not waited for.
@@ -25,6 +26,14 @@ const SILENCE: SignedDuration = SignedDuration::from_mins(6);
 const SKEW: SignedDuration = SignedDuration::from_secs(5);
 /// The longest wait for a revision. Unlike a time, it may never come.
 const FOR_REVISION: Duration = Duration::from_secs(30);
+
+/// Failures that a retry cures, or whose message has its own advice.
+const NO_SNAPSHOT_HELPS: [Reason; 4] = [
+    Reason::StoreSilent,
+    Reason::StoreRefused,
+    Reason::BackupAmbiguous,
+    Reason::BackupTooNew,
+];
 
 /// The target that the command line requests.
 pub(crate) struct Wanted<'a> {
@@ -44,19 +53,55 @@ pub(crate) enum Destination {
 }
 
 impl<'a> Wanted<'a> {
-    /// Returns `None` without `--until`.
-    pub(crate) fn of(cluster: Option<&'a str>, arguments: &PointArguments) -> Option<Self> {
-        let time = match arguments.until? {
+    /// Without `--until`, the target is the end.
+    pub(crate) fn of(cluster: &'a str, arguments: &PointArguments) -> Self {
+        let target = arguments.until.unwrap_or(RestoreTarget::End);
+        let time = match target {
             RestoreTarget::Time(time) => Some(time),
             _ => None,
         };
-        Some(Self {
-            cluster: cluster?,
-            target: arguments.until?,
+        Self {
+            cluster,
+            target,
             timeline: arguments.timeline.map(|id| id.to_string()),
             lineage: arguments.lineage.clone(),
             base_before: arguments.base_before.or(time),
+        }
+    }
+
+    /// Adds to an error the key of the snapshot that can be restored instead, with fewer writes.
+    pub(crate) async fn offer_snapshot(&self, store: &SnapshotStore, error: BackupError) -> BackupError {
+        if NO_SNAPSHOT_HELPS.contains(&error.reason) {
+            return error;
+        }
+        let Ok(mut catalog) = store.snapshot_catalog(self.cluster).await else {
+            return error;
+        };
+        // A snapshot that the error names is the one that has failed.
+        let cause = error.to_string();
+        catalog.snapshots.retain(|snapshot| !cause.contains(&snapshot.key));
+        let Some(SavedSnapshot { key, taken_at, .. }) = self.last_snapshot(&catalog) else {
+            return error;
+        };
+        error.reworded(|cause| {
+            format!(
+                "{cause}. To give up the writes after {taken_at}, restore the key {key} instead of latestOf (--key; in the etcd \
+                 chart, snapshotFilename)"
+            )
         })
+    }
+
+    /// The last snapshot before the target, if it is certain which history is meant. The operator names the end by its revision.
+    fn last_snapshot<'c>(&self, catalog: &'c Catalog) -> Option<&'c SavedSnapshot> {
+        match (self.target, self.scope()) {
+            (RestoreTarget::End, Scope::Name) => catalog.latest_snapshot(Timestamp::now()),
+            (RestoreTarget::Revision(revision), Scope::Timeline(id)) => {
+                let cluster_id = id.parse::<TimelineId>().ok()?.cluster_id;
+                let mut own = catalog.snapshots.iter().filter(|saved| saved.cluster_id == cluster_id);
+                own.rfind(|saved| !saved.doubtful && saved.revision <= revision)
+            }
+            _ => None,
+        }
     }
 
     fn scope(&self) -> Scope<'_> {
@@ -143,6 +188,10 @@ impl<'a> Route<'a> {
             let error = match route.point(wanted).await {
                 Ok(point) => return Ok((route, point)),
                 Err(error) if error.reason == Reason::TargetUnreachable => error,
+                Err(error) if error.reason == Reason::BackupMissing && route.history.snapshots.is_empty() => {
+                    let others = store.other_clusters(wanted.cluster).await;
+                    return Err(store.missing(format_args!("{error}{others}")));
+                }
                 Err(error) => return Err(error),
             };
             let Some(pause) = pauses.next().filter(|_| is_due && begin.elapsed() < limit) else {
@@ -170,12 +219,13 @@ impl<'a> Route<'a> {
     /// Returns `None` if it found a damaged segment.
     async fn try_point(&mut self, wanted: &Wanted<'_>) -> Result<Option<Destination>, BackupError> {
         let catalog = self.history.catalog();
-        let (timeline, range) = match catalog.find(wanted.target, wanted.scope(), Timestamp::now())? {
+        let found = catalog.find(wanted.target, wanted.scope(), Timestamp::now());
+        if wanted.target == RestoreTarget::End && matches!(wanted.scope(), Scope::Name) {
+            self.check_unread(&found).await?;
+        }
+        let (timeline, range) = match found? {
             Found::Range(timeline, range) => (&timeline.id, range),
-            Found::Snapshot(snapshot) => {
-                self.store.check_newest_entry(&catalog).await?;
-                return Ok(Some(Destination::Snapshot(Box::new(snapshot.clone()))));
-            }
+            Found::Snapshot(snapshot) => return Ok(Some(Destination::Snapshot(Box::new(snapshot.clone())))),
         };
         let revision = match wanted.target {
             RestoreTarget::End => range.last.revision,
@@ -210,6 +260,18 @@ impl<'a> Route<'a> {
             time: arrived.map(|time| format!("{time:.3}")),
             cluster_id: plan.timeline.cluster_id,
         })))
+    }
+
+    /// Checks that the newest data in the catalog is also the newest in the store.
+    async fn check_unread(&self, found: &Result<Found<'_>, Refusal>) -> Result<(), BackupError> {
+        let chosen = match found {
+            Ok(Found::Range(_, range)) => time::parse(&range.last.time).zip(Some(range.last.revision)),
+            Ok(Found::Snapshot(snapshot)) => time::parse(&snapshot.taken_at).zip(Some(snapshot.revision)),
+            Err(_) if self.history.snapshots.is_empty() => None,
+            Err(_) => return Ok(()),
+        };
+        let read = &self.history.snapshots;
+        self.store.check_unread(self.cluster, read, chosen).await
     }
 
     /// Plans a point from the remaining objects.
@@ -282,7 +344,6 @@ mod tests {
     use muster_api::HexId;
 
     use super::*;
-    use crate::formats::segment::TimelineId;
 
     #[test]
     fn only_what_a_running_archiver_may_still_store_is_waited_for() {

@@ -7,6 +7,7 @@ pub(crate) mod bench;
 mod cases;
 mod damage;
 pub(crate) mod members;
+mod newest;
 mod recipients;
 mod sample;
 mod seeded;

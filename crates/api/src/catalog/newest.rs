@@ -12,30 +12,15 @@ use crate::values::time;
 use crate::{HexId, Reason};
 
 impl Catalog {
-    /// The snapshot that `latestOf` stands for: the newest of all, whoever took it.
-    ///
-    /// # Errors
-    /// There is none, or other data may be better.
-    pub fn latest_snapshot(&self, now: Timestamp) -> Result<&SavedSnapshot, Refusal> {
+    /// The newest snapshot of all, whoever took it; none if other data may be better.
+    #[must_use]
+    pub fn latest_snapshot(&self, now: Timestamp) -> Option<&SavedSnapshot> {
         let traces = without_outdone(&self.traces(Scope::Name), false);
-        let newest = newest_snapshot(&traces, now).and_then(|it| Some((it, it.snapshot()?)));
-        let Some((newest, snapshot)) = newest else {
-            let message = format!(
-                "the store has no snapshot of {}; to restore a snapshot from another tool, use key instead of latestOf \
-                 (in the etcd chart, snapshotFilename)",
-                self.cluster
-            );
-            return Err(Refusal::new(Reason::BackupMissing, message));
-        };
-        let Some((rival, why)) = rival(&traces, newest) else {
-            return Ok(snapshot);
-        };
-        let message = format!(
-            "the newest snapshot is {newest}, but {rival} {why}. Choose one, and re-create the EtcdCluster with a \
-             snapshot's key in spec.bootstrap.restore.key instead of latestOf, or with until and timeline (--key, or \
-             --until and --timeline). With the etcd chart, set startFromSnapshot.snapshotFilename to the key."
-        );
-        Err(Refusal::new(Reason::BackupAmbiguous, message))
+        let newest = newest_snapshot(&traces, now)?;
+        match rival(&traces, newest) {
+            None => newest.snapshot(),
+            Some(_) => None,
+        }
     }
 
     /// The newest snapshot that a restore of `source` under this name would pass over, if its `pin` is left over from an earlier
@@ -66,9 +51,12 @@ impl Catalog {
         let restored_by = of_restored.filter_map(time_of).min();
         let confirmed = || self.snapshots.iter().filter(|snapshot| !snapshot.doubtful);
         let earlier = confirmed().filter(|snapshot| time_of(snapshot) <= restored_by);
+        // The end of a continuous backup has writes that only the next snapshot shows.
+        let later = confirmed().filter(|snapshot| !self.timelines.is_empty() && time_of(snapshot) > restored_by);
         // If retention has deleted what was restored, the oldest snapshot has at least those writes.
-        let restored = earlier
-            .max_by_key(|snapshot| snapshot.revision)
+        let restored = later
+            .min_by_key(|snapshot| time_of(snapshot))
+            .or_else(|| earlier.max_by_key(|snapshot| snapshot.revision))
             .or_else(|| confirmed().min_by_key(|snapshot| time_of(snapshot)));
         is_later && restored.is_some_and(|restored| source.revision > Some(restored.revision))
     }
@@ -111,13 +99,21 @@ impl Catalog {
             (Some(only), _) | (None, Some(only)) => only,
             (None, None) => return Ok(None),
         };
-        match rival(&traces, newest) {
-            None => Ok(Some(*newest)),
-            Some((rival, why)) => Err(Refusal::unreachable(format!(
-                "cannot choose the end: the newest data is {newest}, but {rival} {why}. Choose one: name a timeline \
-                 (spec.bootstrap.restore.timeline or --timeline), or restore a snapshot by its key"
-            ))),
-        }
+        let Some((rival, why)) = rival(&traces, newest) else {
+            return Ok(Some(*newest));
+        };
+        let question = format!("cannot choose the end: the newest data is {newest}, but {rival} {why}. Choose one");
+        Err(match scope {
+            Scope::Name => Refusal::new(
+                Reason::BackupAmbiguous,
+                format!(
+                    "{question}, and re-create the EtcdCluster with a snapshot's key in spec.bootstrap.restore.key instead of \
+                     latestOf, or with timeline and until: {{end: true}} (--key, or --timeline and --until end). With the etcd \
+                     chart, set startFromSnapshot.snapshotFilename to the key."
+                ),
+            ),
+            _ => Refusal::unreachable(format!("{question}: name a timeline, or restore a snapshot by its key")),
+        })
     }
 }
 

@@ -91,6 +91,7 @@ impl Catalog {
         if target == RestoreTarget::End {
             return match self.newest(scope, now)? {
                 Some(newest) => end(&newest),
+                None if matches!(scope, Scope::Name) => Err(self.without_backups()),
                 None => Err(self.without_timelines(target, scope)),
             };
         }
@@ -149,6 +150,15 @@ impl Catalog {
         }
     }
 
+    fn without_backups(&self) -> Refusal {
+        let message = format!(
+            "the store has no snapshot of {}; to restore a snapshot from another tool, use key instead of latestOf \
+             (in the etcd chart, snapshotFilename)",
+            self.cluster
+        );
+        Refusal::new(Reason::BackupMissing, message)
+    }
+
     fn without_timelines(&self, target: RestoreTarget, scope: Scope<'_>) -> Refusal {
         let cluster = &self.cluster;
         Refusal::unreachable(match scope {
@@ -161,7 +171,7 @@ impl Catalog {
                 self.strangers(target, scope)
             ),
             _ => format!(
-                "the store has no continuous backup of {cluster}: check the store and the name, or restore a snapshot"
+                "the store has no continuous backup of {cluster}: check the store and the name, or restore a snapshot by its key"
             ),
         })
     }
@@ -228,7 +238,7 @@ fn nearest(timelines: &[&Timeline], target: RestoreTarget) -> String {
     let points = before.last().into_iter().chain(after.first());
     let points: Vec<_> = points.map(|(point, id)| format!("{point} (timeline {id})")).collect();
     if points.is_empty() {
-        "No base snapshot is left for its segments: restore a snapshot without until".to_owned()
+        "No base snapshot is left for its segments: restore a snapshot by its key".to_owned()
     } else {
         format!("The nearest that can be restored: {}", points.join(" and "))
     }

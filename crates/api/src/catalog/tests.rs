@@ -3,6 +3,7 @@
 use super::*;
 use crate::Reason;
 use crate::protocol::snapshot_source::SnapshotSource;
+use crate::values::restore_target::RestoreTarget;
 
 /// Snapshots of consecutive days, each written as cluster ID, instance or `-`, revision, `?` if it is doubtful, and `=PIN`.
 fn catalog(snapshots: &str) -> Catalog {
@@ -28,9 +29,10 @@ fn catalog(snapshots: &str) -> Catalog {
 
 fn chosen(snapshots: &str) -> Result<usize, Refusal> {
     let now = "2027-01-04T00:00:00Z".parse().unwrap();
-    catalog(snapshots)
-        .latest_snapshot(now)
-        .map(|entry| entry.key.parse().unwrap())
+    match catalog(snapshots).find(RestoreTarget::End, Scope::Name, now)? {
+        Found::Snapshot(entry) => Ok(entry.key.parse().unwrap()),
+        Found::Range(..) => panic!("there is no timeline"),
+    }
 }
 
 #[test]
@@ -147,6 +149,23 @@ fn a_source_has_moved_on_if_it_is_later_and_has_writes_that_were_not_restored() 
         let source = SnapshotSource::from(sources.snapshots.last().unwrap());
         assert_eq!(
             sources.has_moved_on(&source, &own, own.snapshots.last().unwrap()),
+            expected,
+            "{snapshots}"
+        );
+    }
+}
+
+#[test]
+fn a_snapshot_of_writes_that_were_restored_from_segments_is_no_new_data() {
+    for (snapshots, expected) in [("a-5 b-9 a-6", false), ("a-5 b-9 a-6 a-7", true)] {
+        let (mut sources, mut own) = (catalog(snapshots), catalog(snapshots));
+        sources.snapshots.retain(|snapshot| snapshot.cluster_id == HexId(0xa));
+        own.snapshots.retain(|snapshot| snapshot.cluster_id == HexId(0xb));
+        let timeline = serde_json::json!({ "id": "t", "clusterID": HexId(0xa) });
+        sources.timelines.push(serde_json::from_value(timeline).unwrap());
+        let source = SnapshotSource::from(sources.snapshots.last().unwrap());
+        assert_eq!(
+            sources.has_moved_on(&source, &own, &own.snapshots[0]),
             expected,
             "{snapshots}"
         );

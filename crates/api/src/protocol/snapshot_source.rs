@@ -51,15 +51,15 @@ pub struct SnapshotSource {
     /// a snapshot from another tool, because those do not record it.
     #[serde(default, rename = "clusterID", skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<HexId>,
-    /// Timeline of the continuous backup, after a restore with `until`. Then key is the
+    /// Timeline of the continuous backup, if the data came from there. Then key is the
     /// base snapshot, and takenAt is when the revision was archived.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeline: Option<String>,
     /// True if no quorum confirmed the snapshot, so it may be missing writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub doubtful: bool,
-    /// Last point that the store could have restored, if latestOf without until took a
-    /// snapshot from before it. The writes in between are not in this cluster.
+    /// Last point that the store could have restored, if a release before 0.7.0 took a
+    /// snapshot from before it for latestOf. The writes in between are not in this cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store_end: Option<Point>,
 }

@@ -20,9 +20,7 @@ const ENDLESS: i32 = 1_000_000;
 /// A step of a restore, which is one Job.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum RestoreStep {
-    /// Find the key of a cluster's newest snapshot.
-    Resolve { latest_of: String },
-    /// Find the timeline and the revision that a target in a cluster's continuous backup stands for.
+    /// Find the timeline and the revision that a target stands for, or for the end perhaps the key of a snapshot.
     ResolvePoint { latest_of: String, target: RestoreTarget },
     /// Build the snapshot of that point, and send it to the founding seat.
     Replay {
@@ -83,7 +81,6 @@ impl JobSettings<'_> {
         };
         let flag = |name: &str, value: &str| vec![name.to_owned(), value.to_owned()];
         let (task, load, arguments) = match step {
-            RestoreStep::Resolve { latest_of } => (RESOLVE, Load::Stream, flag("--latest-of", latest_of)),
             RestoreStep::ResolvePoint { latest_of, target } => {
                 let mut arguments = flag("--latest-of", latest_of);
                 arguments.push(format!("--until={target}"));
@@ -109,8 +106,6 @@ impl JobSettings<'_> {
                 let mut arguments = flag("--key", key);
                 arguments.extend(founder(version));
                 arguments.extend(restore.skip_hash_check.then(|| "--skip-hash-check".to_owned()));
-                let is_latest = restore.latest_of.is_some() && restore.key.is_none() && restore.until.is_none();
-                arguments.extend(is_latest.then(|| "--report-store-end".to_owned()));
                 ("restore", Load::Stream, arguments)
             }
         };

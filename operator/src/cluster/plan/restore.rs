@@ -2,8 +2,8 @@
 //!
 //! ```text
 //!   backupName, key      ─▶ Job sends the snapshot ─▶ the founder bootstraps ─▶ the Job is deleted
-//!   latestOf             ─▶ Job resolves the key   ─▶ birth record ─▶ Job sends the snapshot ─▶ …
-//!   latestOf and until   ─▶ Job resolves the point ─▶ birth record ─▶ Job replays and sends  ─▶ …
+//!   latestOf             ─▶ Job resolves the point ─▶ birth record ─▶ Job replays and sends  ─▶ …
+//!                           or a newer snapshot    ─▶ birth record ─▶ Job sends the snapshot ─▶ …
 //! ```
 //!
 //! The founder's agent waits for the Job, because the birth record names a snapshot. The Job is retried until it
@@ -25,7 +25,7 @@ use muster_api::crd::cluster::EtcdCluster;
 use muster_api::digest;
 use muster_api::protocol::backup_result::BackupResult;
 use muster_api::protocol::birth::{BirthRecord, Founding, key};
-use muster_api::protocol::names::{BACKUP_OF, Names};
+use muster_api::protocol::names::{BACKUP_OF, Names, RESTORE_INSTEAD_OF};
 use muster_api::protocol::snapshot_source::INSTEAD_OF_ANY;
 use muster_api::protocol::workload::POD_PLAN;
 use muster_api::values::restore_target::RestoreTarget;
@@ -45,10 +45,10 @@ mod tests;
 /// The time for a cluster to form once its snapshot is delivered. A very large snapshot takes longer, and the next Job
 /// then waits needlessly.
 const TIME_TO_FORM: Duration = Duration::from_secs(300);
-/// The Job's annotation with a digest of its spec and of the pod plan. A change to either restarts the Job at once.
+/// The Job's annotation with a digest of its spec, the compare Job's and the pod plan. A change to any restarts the Job at once.
 const SPEC_DIGEST: &str = "etcd.etcd.io/order";
 
-/// Precedes the key of the snapshot that `until: {end: true}` was resolved to. A release without `until` records bare keys.
+/// Precedes the key of the snapshot that the end was resolved to. Earlier releases record bare keys, which may be before the end.
 const END_SNAPSHOT: &str = "end=";
 
 /// The state of a restore. The caller reads [`Self::job`] and then [`Self::backup`].
@@ -91,6 +91,14 @@ impl RestorePlan {
     /// The plan after the API server has rejected the Job.
     pub(crate) fn rejected(error: &str) -> Self {
         Self::blocked(&format!("the restore Job was rejected: {error}."))
+    }
+
+    /// The status message after the API server has rejected the compare Job.
+    pub(crate) fn comparison_rejected(error: &str) -> String {
+        waits(&format!(
+            "the Job that checks the cluster's own store for later data was rejected: {error}. Correct the EtcdBackupSchedule, \
+             or restore the source unchecked with the annotation {RESTORE_INSTEAD_OF}={INSTEAD_OF_ANY}."
+        ))
     }
 }
 
@@ -204,7 +212,10 @@ impl<'a> RestoreInput<'a> {
         let spec = unfitted
             .restore(OwnerReference::default(), self.restore, store, step, has_compare_job)
             .spec;
-        let inputs = serde_json::to_vec(&(spec, self.set.annotations().get(POD_PLAN))).unwrap_or_default();
+        // The compare Job is replaced together with this one, so a corrected schedule ends the wait for its store.
+        let compare = self.backups_elsewhere();
+        let compare = compare.map(|backups| unfitted.compare(OwnerReference::default(), backups).spec);
+        let inputs = serde_json::to_vec(&(spec, compare, self.set.annotations().get(POD_PLAN))).unwrap_or_default();
         job.annotations_mut().insert(SPEC_DIGEST.to_owned(), digest(&inputs));
         job
     }
@@ -219,10 +230,8 @@ impl<'a> RestoreInput<'a> {
                 ..RestorePlan::default()
             };
         }
-        let has_target = self.restore.until.is_some();
         let resolved = match &job.result {
-            Some(BackupResult::Resolved(snapshot)) if has_target => Some(format!("{END_SNAPSHOT}{}", snapshot.key)),
-            Some(BackupResult::Resolved(snapshot)) => Some(snapshot.key.clone()),
+            Some(BackupResult::Resolved(snapshot)) => Some(format!("{END_SNAPSHOT}{}", snapshot.key)),
             Some(BackupResult::ResolvedPoint(point)) => Some(point.pinned().to_string()),
             _ => None,
         };
@@ -290,26 +299,26 @@ fn problem(job: &JobView) -> Option<String> {
     Some(waits(&why))
 }
 
-/// The next step. `known` is the snapshot's key, or with `until` the point, if there is one yet.
+/// The next step. `known` is the snapshot's key, or with `latestOf` what that was resolved to, if anything yet.
 fn step(restore: &Restore, known: Option<String>, version: Version) -> Result<RestoreStep, String> {
+    let target = restore.target()?.unwrap_or(RestoreTarget::End);
+    let known = known.unwrap_or_default();
+    if restore.key.is_some() || restore.backup_name.is_some() {
+        return Ok(RestoreStep::Send { key: known, version });
+    }
     let latest_of = restore.latest_of.clone().unwrap_or_default();
-    Ok(match (restore.target()?, known) {
-        (None, Some(key)) => RestoreStep::Send { key, version },
-        (None, None) => RestoreStep::Resolve { latest_of },
-        (Some(target), known) => match (known.as_ref().and_then(|point| point.parse().ok()), known) {
-            (Some(point), _) => RestoreStep::Replay {
-                latest_of,
-                point,
-                target,
-                version,
-            },
-            (None, Some(end)) if target == RestoreTarget::End && end.starts_with(END_SNAPSHOT) => RestoreStep::Send {
-                key: end[END_SNAPSHOT.len()..].to_owned(),
-                version,
-            },
-            // A key that an earlier release has recorded is not a point.
-            (None, _) => RestoreStep::ResolvePoint { latest_of, target },
+    Ok(match (known.strip_prefix(END_SNAPSHOT), known.parse()) {
+        (_, Ok(point)) => RestoreStep::Replay {
+            latest_of,
+            point,
+            target,
+            version,
         },
+        (Some(key), _) if target == RestoreTarget::End => RestoreStep::Send {
+            key: key.to_owned(),
+            version,
+        },
+        _ => RestoreStep::ResolvePoint { latest_of, target },
     })
 }
 

@@ -66,7 +66,12 @@ pub(super) async fn advance(
     if plan.delete_job && access.pin.is_some() {
         set_compare_job(context, observed, &access, None).await?;
     } else if let Some(backups) = input.backups_elsewhere() {
-        set_compare_job(context, observed, &access, Some(backups)).await?;
+        match set_compare_job(context, observed, &access, Some(backups)).await {
+            Err(error) if error.is_rejected_write() => {
+                plan.blocked = Some(RestorePlan::comparison_rejected(&error.to_string()));
+            }
+            created => created?,
+        }
     }
     if let Some(job) = input.job.filter(|_| plan.delete_job) {
         delete_job(&context.client, &job.metadata).await?;
@@ -89,11 +94,7 @@ async fn set_compare_job(
         (None, Some(backups)) => {
             let settings = observe::settings(context, access, backups.job.as_ref()).await?;
             let job = settings.compare(observed.cluster.controller_owner_ref(&()).unwrap_or_default(), backups);
-            match create_job(&context.client, &access.namespace, job).await {
-                // The restore goes ahead without the list, and its log says so.
-                Err(error) if error.is_rejected_write() => Ok(()),
-                created => created,
-            }
+            create_job(&context.client, &access.namespace, job).await
         }
         _ => Ok(()),
     }

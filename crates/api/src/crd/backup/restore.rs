@@ -70,15 +70,15 @@ pub struct Restore {
     /// a copy of member/snap/db. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skip_hash_check: bool,
-    /// Restores the latest snapshot of this cluster, given as NAMESPACE/NAME, from the
-    /// store. The snapshot is chosen only once. The restore stops if an earlier
-    /// snapshot may be the better choice.
+    /// Restores the newest data of this cluster, given as NAMESPACE/NAME, from the store:
+    /// the end of its continuous backup, or a later snapshot. The data is chosen only
+    /// once. The restore stops if it cannot reach the end, or if other data may be better.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 3, max = 320), regex(pattern = rules::CLUSTER_PLACE))]
     pub latest_of: Option<String>,
     /// Restores the continuous backup of the cluster in latestOf up to a time, a
     /// revision or its end, which may also be a snapshot. The restore fails if it cannot
-    /// reach that point.
+    /// reach that point. Default: the end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Until>,
     /// ID of the timeline to restore. Required only if several contain until.
@@ -106,7 +106,7 @@ impl Bootstrap {
 pub const AWAITED_FILE: &str = "a file, which you bring with `kubectl muster restore NAME FILE`";
 
 impl Restore {
-    /// The target of `until`; none for a restore of a snapshot alone.
+    /// The target of `until`, if that is set.
     ///
     /// # Errors
     /// A message that names the field, if `until` is invalid or goes with other fields than `store` and `latestOf`.

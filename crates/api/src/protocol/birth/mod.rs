@@ -53,7 +53,7 @@ pub mod key {
 
     /// The snapshot that the EtcdCluster's spec names. If the cluster is abandoned, the next one starts from it.
     pub const RESTORE: &str = "restore";
-    /// The key that `restore.latestOf` was resolved to, so that every attempt restores the same snapshot.
+    /// The key or the point that `restore.latestOf` was resolved to, so that every attempt restores the same data.
     pub const RESOLVED: &str = "resolved";
     /// The data that the formed cluster started from, as JSON.
     pub const RESTORED_FROM: &str = "restoredFrom";

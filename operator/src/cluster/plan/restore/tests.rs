@@ -27,6 +27,7 @@ struct Case {
     set: StatefulSet,
     job: Option<JobView>,
     backup: Option<StoredBackup>,
+    scheduled: Vec<EtcdBackupSpec>,
     bounds: ResourceBounds,
 }
 
@@ -49,6 +50,7 @@ impl Case {
             set: StatefulSet::default(),
             job: None,
             backup: None,
+            scheduled: Vec::new(),
             bounds: ResourceBounds::default(),
         }
     }
@@ -72,6 +74,7 @@ impl Case {
         Some(RestoreInput {
             job: self.job.clone(),
             backup: self.backup.clone(),
+            scheduled: self.scheduled.clone(),
             ..RestoreInput::new(&self.cluster, Some(&self.record), &self.set, version)?
         })
     }
@@ -177,7 +180,13 @@ fn a_resolved_source_is_recorded_and_then_restored_by_the_next_job() {
     let point = json!({ "timeline": "a", "revision": 12, "clusterID": "7" });
     let (end, key) = (json!({ "end": true }), || BackupResult::Resolved(decoded(snapshot())));
     for (until, result, recorded, next) in [
-        (Value::Null, key(), KEY, "--key ns/db/1-12"),
+        (Value::Null, key(), "end=ns/db/1-12", "--key ns/db/1-12"),
+        (
+            Value::Null,
+            BackupResult::ResolvedPoint(decoded(point.clone())),
+            "12@a",
+            "--until=12 --timeline=a",
+        ),
         (end.clone(), key(), "end=ns/db/1-12", "--key ns/db/1-12"),
         (
             end,
@@ -212,6 +221,30 @@ fn a_job_is_replaced_if_the_pod_plan_changes_or_it_has_no_owner() {
     let mut case = Case::started(by_key());
     case.job().metadata.owner_references = None;
     assert_eq!(case.plan(0), deletion());
+}
+
+#[test]
+fn a_corrected_schedule_replaces_the_jobs_that_wait_for_its_store() {
+    let saving_to = |url| vec![decoded(json!({ "clusterName": "db", "store": { "url": url } }))];
+    let mut case = Case::new(by_key());
+    case.scheduled = saving_to("s3://misspelled");
+    case.job = Some(JobView {
+        metadata: case.plan(0).create_job.unwrap().metadata,
+        ..JobView::default()
+    });
+    assert_eq!(case.plan(0), RestorePlan::default());
+    case.scheduled = saving_to("s3://own");
+    assert_eq!(case.plan(0), deletion());
+}
+
+#[test]
+fn latest_of_alone_means_the_end_and_keeps_its_name_in_the_birth_record() {
+    let mut case = Case::new(json!({ "store": { "url": "s3://b" }, "latestOf": "ns/db" }));
+    let data = case.record.data.as_mut().unwrap();
+    assert_eq!(data[key::RESTORE], "s3://b, the newest of ns/db");
+    // An earlier release has chosen the newest snapshot.
+    data.insert(key::RESOLVED.into(), KEY.into());
+    assert_eq!(case.arguments(), "resolve --store s3://b --latest-of ns/db --until=end");
 }
 
 #[test]

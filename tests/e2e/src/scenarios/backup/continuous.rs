@@ -53,7 +53,7 @@ async fn continuous_backup(cx: &Ctx) -> Result<()> {
     let targets = [
         ("by-revision", json!({ "revision": first.revision }), &first),
         ("by-time", json!({ "time": time.to_string() }), &second),
-        ("to-the-end", json!({ "end": true }), &end),
+        ("to-the-end", Value::Null, &end),
     ];
     let restores = targets.iter().map(async |(name, until, contents)| {
         let restored = restore(&cx.cluster(name), &archive.restore(until), contents, &timeline).await;

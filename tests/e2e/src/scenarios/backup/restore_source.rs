@@ -55,7 +55,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "a key stays in the manifest until the next disaster: the restore waits and names both snapshots, and its command confirms it",
         left_over
     ),
-    scenario!(Hard, "restore-left-over-elsewhere", "the same with a schedule that saves to another store than the source's", left_over_elsewhere),
+    scenario!(Hard, "restore-left-over-elsewhere", "the same with a schedule that saves to another store than the source's, which at first cannot be listed", left_over_elsewhere).within(600),
 ];
 
 async fn left_over(cx: &Ctx) -> Result<()> {
@@ -105,8 +105,13 @@ async fn left_over_elsewhere(cx: &Ctx) -> Result<()> {
 
     cx.kubectl.run_line("delete etcdbackupschedule own").await?;
     discard(&demo).await?;
+    let mut unlistable = schedule.clone();
+    unlistable["spec"]["template"]["store"]["claimName"] = json!("misspelled");
+    cx.kubectl.apply(&unlistable).await?;
     apply_restore(&demo, 1, &restore).await?;
+    cx.note(demo.says("Ready", "restore-instead-of=any", secs(240)).await?);
     cx.kubectl.apply(&schedule).await?;
+    demo.says("Ready", "Choose one", secs(120)).await?;
     let said = confirm_restore(&demo).await?;
     ensure!(said.contains(&june), "{said}");
     ready(&demo, 1).await?;

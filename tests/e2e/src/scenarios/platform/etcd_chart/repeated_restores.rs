@@ -9,8 +9,10 @@ use super::snapshots_on_pvc::discard;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::helm::Helm;
+use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::backups::{named_volume, run_schedule, volume};
-use crate::wait::secs;
+use crate::scenarios::shared::contents::Contents;
+use crate::wait::{secs, until};
 
 const RESTORE_JOBS: &str = "--selector etcd.etcd.io/backup-of=shop-etcd --ignore-errors";
 
@@ -83,7 +85,7 @@ pub(super) async fn with_two_stores(cx: &Ctx) -> Result<()> {
     own["metadata"]["annotations"] = json!({ "volume.kubernetes.io/selected-node": other });
     cx.kubectl.apply(&own).await?;
     let source = format!("etcd.startFromSnapshot.existingClaim=backups,etcd.startFromSnapshot.snapshotFilename={key}");
-    let release = copy(cx, "own", &source).await?;
+    let mut release = copy(cx, "own", &source).await?;
     restores(&release, "monday").await?;
     cx.kubectl
         .run_line("wait jobs --all --for=condition=Complete --timeout=60s")
@@ -97,11 +99,28 @@ pub(super) async fn with_two_stores(cx: &Ctx) -> Result<()> {
 
     discard(&release).await?;
     cx.kubectl.run_line("delete pvc own").await?;
-    release.helm("install", "", true).await?;
-    logs(cx, RESTORE_JOBS, "without checking the store").await?;
-    let warnings =
-        "get events --field-selector type=Warning,reason=Restored,involvedObject.kind=StatefulSet --output name";
-    let warnings = cx.kubectl.run_line(warnings).await?;
-    ensure!(warnings.lines().count() == 1, "the warnings: {warnings}");
+    release.helm("install", "", false).await?;
+    until("the Job to say why it waits", secs(240), async || {
+        let log = cx.kubectl.run_line(&format!("logs {RESTORE_JOBS}")).await?;
+        ensure!(log.contains("cannot be checked for later data"), "{log}");
+        Ok(())
+    })
+    .await?;
+    ensure!(!release.cluster.pod(0).await?.ready, "the old data is served");
+    release.upgrade(&format!("{source} instead of any"), 1).await?;
     release.cluster.check_data("monday").await
+}
+
+/// The source is an EtcdCluster whose last writes are only in segments.
+pub(super) async fn of_a_continuous_backup(cx: &Ctx) -> Result<()> {
+    let demo = cx.cluster("demo");
+    demo.create(1).await?;
+    let archive = Archive::apply(&demo, secs(1)).await?;
+    archive.reports(&json!("True")).await?;
+    demo.put_data("archived").await?;
+    Contents::of(&demo, 0).await?.stored_in(&archive).await?;
+    let source = format!("etcd.startFromSnapshot.latestOf={}/demo", cx.namespace);
+    let identity = format!("etcd.disasterRecovery.existingSecret={}", archive.name());
+    let others = "etcd.replicaCount=1,etcd.startFromSnapshot.enabled=true,etcd.startFromSnapshot.existingClaim=archive";
+    restores(&Release::new(cx, &[&source, &identity, others]).await?, "archived").await
 }

@@ -88,15 +88,6 @@ impl<'a> Backups<'a> {
         Ok(())
     }
 
-    /// When the newest snapshot in the store that is not doubtful was taken.
-    pub(super) async fn newest_time(&self) -> Result<String> {
-        let catalog = self.archive.catalog().await?;
-        let snapshots = catalog["snapshots"].as_array().into_iter().flatten();
-        let sound = snapshots.filter(|snapshot| snapshot["doubtful"] != true);
-        let newest = sound.filter_map(|snapshot| snapshot["takenAt"].as_str()).max();
-        Ok(newest.context("the store has no snapshot")?.to_owned())
-    }
-
     /// True if a backup of this cluster has a later revision.
     pub(super) fn have_more(&self, cluster_id: &str, revision: i64) -> bool {
         let is_newer = |saved: &Value| saved["clusterID"] == cluster_id && saved["revision"].as_i64() > Some(revision);

@@ -12,7 +12,7 @@ pub(super) enum Origin {
     Backup(usize),
     /// `latestOf`.
     Latest,
-    /// `latestOf` with `until: {end: true}`, which the manual recommends after a disaster.
+    /// `latestOf` with `until: {end: true}`, which means the same.
     End,
     /// `until`, with the point that this number chooses.
     Until(usize, Form),

@@ -118,10 +118,6 @@ impl Player<'_> {
 
     pub(super) async fn start_over(&mut self, keeps_record: bool, mut origin: Origin) -> Result<()> {
         let cluster = self.cluster;
-        let newest_snapshot = until("the store's listing", secs(60), async || {
-            self.backups.newest_time().await
-        })
-        .await?;
         let end = Origin::Until(self.backups.points.newest(), Form::End);
         self.heal().await?;
         if keeps_record {
@@ -146,16 +142,15 @@ impl Player<'_> {
             steps::confirm_restore(&cluster).await?;
         }
         let source = self.judge().await?["restoredFrom"].take();
-        let as_asked = match if origin == Origin::End { end } else { origin } {
+        if matches!(origin, Origin::Latest | Origin::End) {
+            origin = end;
+        }
+        let as_asked = match origin {
             Origin::Backup(number) => source["key"] == self.backups.snapshots[number]["key"],
-            Origin::Latest => source["takenAt"].as_str() >= Some(&newest_snapshot),
             Origin::Until(number, form) => return self.backups.points.choose(None, number, form)?.is_reached(&source),
-            Origin::Nothing | Origin::End => source.is_null(),
+            Origin::Nothing | Origin::Latest | Origin::End => source.is_null(),
         };
-        ensure!(
-            as_asked,
-            "{origin:?} gave {source}; the newest snapshot is of {newest_snapshot}"
-        );
+        ensure!(as_asked, "{origin:?} gave {source}");
         Ok(())
     }
 
