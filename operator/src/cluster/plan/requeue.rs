@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
 
-use super::Plan;
+use super::{Plan, restore};
 use crate::cluster::desired::{DesiredCluster, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::conditions::{READY, previous};
@@ -55,9 +55,17 @@ pub(crate) fn when_settled(
     let has_own_pvc = spec.pvc.is_some() && observed.pvcs.iter().any(|pvc| !pvc.labelled && has_pod(pvc.seat));
     // The repair of a Secret may be what the pods are waiting for.
     let awaits_repair = certificates.is_some_and(|state| state.problem.is_some() || !state.stuck.is_empty());
+    // No watch reports why a restore Job fails, or that the schedule whose store it waits for has been corrected.
+    let awaits_snapshot = restore::is_awaited(observed.record.as_ref());
     let unready = while_unready(observed, plan.size.size, now);
     let delays = [
-        unready.map(|delay| if awaits_repair { delay.min(LONGEST) } else { delay }),
+        unready.map(|delay| {
+            if awaits_repair || awaits_snapshot {
+                delay.min(LONGEST)
+            } else {
+                delay
+            }
+        }),
         renewal.map(|at| until(at, now)),
         plan.healing.due.map(|at| until(at, now)),
         desired

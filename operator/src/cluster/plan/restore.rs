@@ -287,6 +287,11 @@ impl Stage {
     }
 }
 
+/// Whether the founder waits for a snapshot to be delivered.
+pub(super) fn is_awaited(record: Option<&ConfigMap>) -> bool {
+    Stage::of(record) == Stage::Awaited
+}
+
 /// The message about what keeps the Job from succeeding, if anything does.
 fn problem(job: &JobView) -> Option<String> {
     let why = match (&job.result, &job.obstacle, &job.end) {
