@@ -213,7 +213,7 @@ reasons! {
     ReplacingVolume: Condition OperatorEvent, Fault, "A lost member was removed, and its PVC and pod are being deleted.";
     Rescuing: Condition OperatorEvent, Neutral, "Quorum is lost, and the StatefulSet is being scaled up to restore it.";
     RestoreHeldUp: Condition OperatorEvent, NeedsUser, "The snapshot to bootstrap the cluster from has not arrived; the message gives the cause.";
-    Restored: AgentEvent OperatorEvent, Neutral, "The cluster started from a snapshot or from the data on a volume. As a warning, it says that later data may exist.";
+    Restored: OperatorEvent, Neutral, "The cluster started from a snapshot or from the data on a volume. As a warning, it says that later data may exist.";
     Restoring: Seat, Neutral, "The etcd data directory is being restored from a snapshot.";
     Resumed: AgentEvent, Neutral, "The member is serving again from the data on its volume.";
     Resuming: Seat, Neutral, "etcd is starting from the data on its volume.";

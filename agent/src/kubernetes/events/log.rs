@@ -254,19 +254,6 @@ pub(crate) fn database_full(seat: Seat, cause: &str) -> SeatEvent {
     }
 }
 
-/// The Event for a snapshot that may be left over from an earlier restore.
-pub(crate) fn restored_unchecked(seat: Seat) -> SeatEvent {
-    SeatEvent {
-        warning: true,
-        reason: Reason::Restored,
-        note: "the named source is restored unchecked, because the cluster's own store could not be listed (the restore Job's \
-               log says why). If that store has later snapshots, this data is outdated: restore the latest one instead"
-            .to_owned(),
-        seat,
-        member: None,
-    }
-}
-
 fn joins_external_cluster(observed: &Observed) -> bool {
     let record = observed.known_record();
     record.is_some_and(|birth| birth.phase == BirthPhase::Unclaimed && !birth.joins.is_empty())

@@ -9,7 +9,6 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Full};
@@ -21,7 +20,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use muster_api::Reason;
 use muster_api::protocol::names::SNAPSHOT_PORT;
 use muster_api::protocol::rollback::record as rollback;
-use muster_api::protocol::snapshot_source::{OWN_SNAPSHOTS_PATH, SOURCE_HEADER, SnapshotSource, UNCHECKED_HEADER};
+use muster_api::protocol::snapshot_source::{OWN_SNAPSHOTS_PATH, SOURCE_HEADER, SnapshotSource};
 use muster_api::values::flags::limits::QUOTA;
 use muster_bolt::BoltError;
 use muster_bolt::snapshot_hash::{SnapshotDamage, SnapshotHash};
@@ -36,11 +35,9 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::Executor;
 use super::own_snapshots::OwnSnapshots;
 use crate::etcd::Etcd;
-use crate::kubernetes::events::log::restored_unchecked;
 use crate::pod::certificates::Certificates;
 use crate::pod::root_password::LENGTHS;
 use crate::sidecar::member::LocalMember;
-use crate::sidecar::report::Reporter;
 use crate::volume::database::{self, OverQuota, TooNew};
 use crate::volume::staged::{NoRoom, check_room};
 use crate::volume::{archive, root_user, source_file};
@@ -94,8 +91,6 @@ struct ExpectedSnapshot {
     /// Held by the upload that is being written.
     sender: Mutex<()>,
     own_snapshots: OwnSnapshots,
-    /// Whether the last sender could not compare its snapshot with the cluster's own store.
-    is_unchecked: AtomicBool,
     uploaded: Arc<Notify>,
 }
 
@@ -140,7 +135,6 @@ impl SnapshotUpload {
             etcd,
             sender: Mutex::new(()),
             own_snapshots: OwnSnapshots::default(),
-            is_unchecked: AtomicBool::new(false),
             uploaded,
         });
         let listening = tokio::spawn(listen(listener, certificates, expected.clone())).abort_handle();
@@ -236,8 +230,6 @@ async fn receive(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Res
             .with_extension(format!("{:x}.part", rand::random::<u32>())),
         None => expected.file.with_extension("part"),
     };
-    let is_unchecked = request.headers().contains_key(UNCHECKED_HEADER);
-    expected.is_unchecked.store(is_unchecked, Ordering::SeqCst);
     let header = request
         .headers()
         .get(SOURCE_HEADER)
@@ -329,7 +321,7 @@ async fn set_password(part: &Path, etcd: &TargetEtcd) -> Result<(), UploadError>
 
 impl Executor {
     /// Keeps the upload port open while the founder waits for a snapshot, or this seat stages one.
-    pub(crate) async fn await_snapshot(&mut self, member: &LocalMember, decision: &Decision, reporter: &Reporter) {
+    pub(crate) async fn await_snapshot(&mut self, member: &LocalMember, decision: &Decision) {
         let rollback = member.observed.stages(self.ctx.now());
         let file = match rollback {
             Some(id) => member.volume.as_ref().map(|volume| volume.staged_snapshot(id)),
@@ -337,13 +329,8 @@ impl Executor {
         };
         let starts = decision.actions.iter().any(|action| matches!(action, Action::Start(_)));
         let uploaded = rollback.is_none() && (starts || member.observed.disk.snapshot.is_some());
-        let closed = self
-            .upload
+        self.upload
             .take_if(|upload| uploaded || Some(&upload.expected.file) != file.as_ref());
-        let is_unchecked = closed.is_some_and(|upload| upload.expected.is_unchecked.load(Ordering::SeqCst));
-        if uploaded && is_unchecked {
-            reporter.send(restored_unchecked(self.ctx.seat));
-        }
         let waits = rollback.is_some() || decision.reason == Some(Reason::WaitingForSnapshot);
         let (Some(file), Some(volume)) = (file.filter(|_| waits && self.upload.is_none()), &member.volume) else {
             return;

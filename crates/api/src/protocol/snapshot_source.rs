@@ -9,8 +9,6 @@ use crate::values::revision::SOME_LONG_REVISION;
 
 /// The HTTP header in which the sender of a snapshot describes it, as the JSON of a [`SnapshotSource`].
 pub const SOURCE_HEADER: &str = "muster-snapshot-source";
-/// The HTTP header by which the sender says that it could not compare the snapshot with the cluster's own store.
-pub const UNCHECKED_HEADER: &str = "muster-snapshot-unchecked";
 
 /// The path on the founder's upload port at which one Job of a restore leaves a list of the cluster's own snapshots for the other,
 /// and that list's maximum size in bytes.
