@@ -55,7 +55,8 @@ impl DataCheck {
 
     /// Takes the result of a comparison, begins the next if it is due, and passes the finding to the core.
     pub(super) fn update(&mut self, member: &mut LocalMember, hashes: &HashCheck) {
-        let (observed, now) = (&member.observed, self.ctx.now());
+        let observed = &member.observed;
+        let now = self.ctx.now();
         if observed.disk.unreadable.is_none() {
             self.difference
                 .take_if(|found| observed.disk.wal != Some(found.identity));

@@ -187,7 +187,8 @@ impl World {
     }
 
     fn act(&mut self, number: usize, action: &Action) -> Result<(), Broken> {
-        let (majority, leaders_data) = (self.majority(), self.seats[self.leader].data);
+        let majority = self.majority();
+        let leaders_data = self.seats[self.leader].data;
         let is_absent = |seat: &Seat| seat.data.is_none() && seat.generation > 0;
         let another_is_absent = self.seats.iter().any(is_absent);
         let successor = |to| self.running().find(|other| self.id(*other) == to);
@@ -267,9 +268,9 @@ impl World {
 
     /// Whether the wanted seats are the voters, and all have the majority's data. Without a majority, nothing may change.
     fn is_settled(&self) -> bool {
-        let (right, majority) = (self.right, self.majority());
+        let majority = self.majority();
         let serves = |(number, seat): (usize, &Seat)| {
-            let has_right_data = majority.is_none() || (seat.data == right && seat.difference.is_none());
+            let has_right_data = majority.is_none() || (seat.data == self.right && seat.difference.is_none());
             let is_idle = seat.etcd == Etcd::Runs && !seat.is_deleted && seat.decided.is_none();
             number < self.wanted && is_idle && has_right_data
         };
