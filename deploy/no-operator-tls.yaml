@@ -266,7 +266,7 @@ spec:
           value: /etc/muster/tls/agent/tls.crt
         - name: ETCDCTL_KEY
           value: /etc/muster/tls/agent/tls.key
-        image: gcr.io/etcd-development/etcd:v3.6.16
+        image: gcr.io/etcd-development/etcd:v3.6.18
         lifecycle:
           preStop:
             exec:
@@ -350,7 +350,7 @@ spec:
         - name: MUSTER_CLUSTER
           value: etcd
         - name: MUSTER_ETCD_IMAGE
-          value: gcr.io/etcd-development/etcd:v3.6.16
+          value: gcr.io/etcd-development/etcd:v3.6.18
         - name: MUSTER_TLS_NAME
           value: etcd.$(POD_NAMESPACE).svc
         image: registry.invalid/muster/agent:0.7.0

@@ -249,7 +249,7 @@ spec:
       - command:
         - /run/muster/muster-agent
         - launch
-        image: gcr.io/etcd-development/etcd:v3.6.16
+        image: gcr.io/etcd-development/etcd:v3.6.18
         lifecycle:
           preStop:
             exec:
@@ -328,7 +328,7 @@ spec:
         - name: MUSTER_CLUSTER
           value: etcd
         - name: MUSTER_ETCD_IMAGE
-          value: gcr.io/etcd-development/etcd:v3.6.16
+          value: gcr.io/etcd-development/etcd:v3.6.18
         image: registry.invalid/muster/agent:0.7.0
         lifecycle:
           postStart:

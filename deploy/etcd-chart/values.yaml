@@ -79,7 +79,7 @@ image:
   # Repository of the etcd image.
   repository: etcd-development/etcd
   # Tag of the etcd image. It must name a version from 3.5.11 to 3.7.
-  tag: v3.6.16
+  tag: v3.6.18
   # Digest of the etcd image, in addition to the tag.
   digest: ""
   # Pull policy of the etcd image.

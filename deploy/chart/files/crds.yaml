@@ -5686,7 +5686,7 @@ spec:
                 x-kubernetes-list-type: map
               version:
                 description: |-
-                  etcd version, with or without a leading v, for example 3.6.16. You can upgrade
+                  etcd version, with or without a leading v, for example 3.6.18. You can upgrade
                   or downgrade by one minor version at a time, and a downgrade requires all
                   members to be running. These rules also apply after the EtcdCluster or its
                   StatefulSet is re-created. Default: the version that wrote the cluster's data
@@ -5696,7 +5696,7 @@ spec:
                 pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+$
                 type: string
                 x-kubernetes-validations:
-                - message: spec.version must have the form 3.6.16 or v3.6.16
+                - message: spec.version must have the form 3.6.18 or v3.6.18
                   rule: self.matches('^v?[0-9]+[.][0-9]+[.][0-9]+$')
                 - message: "spec.version must be a supported etcd version: at least 3.5.11 and lower than 3.8.0"
                   rule: "!self.matches('^v?[0-9]+[.][0-9]+[.][0-9]+$') || self.matches('^v?3[.]([67][.][0-9]+|5[.](1[1-9]|[2-9][0-9]|[1-9][0-9][0-9]+))$')"

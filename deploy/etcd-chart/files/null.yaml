@@ -17,7 +17,7 @@ handOver: false
 image: {}
 image.pullPolicy: IfNotPresent
 image.repository: etcd-development/etcd
-image.tag: v3.6.16
+image.tag: v3.6.18
 metrics: {}
 metrics.enabled: false
 metrics.podMonitor: {}

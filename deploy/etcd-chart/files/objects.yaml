@@ -308,7 +308,7 @@ pod:
     - command:
       - /run/muster/muster-agent
       - launch
-      image: gcr.io/etcd-development/etcd:v3.6.16
+      image: gcr.io/etcd-development/etcd:v3.6.18
       lifecycle:
         preStop:
           exec:
@@ -387,7 +387,7 @@ pod:
       - name: MUSTER_CLUSTER
         value: x-name-x
       - name: MUSTER_ETCD_IMAGE
-        value: gcr.io/etcd-development/etcd:v3.6.16
+        value: gcr.io/etcd-development/etcd:v3.6.18
       - name: MUSTER_PEER_SERVICE
         value: x-name-x-headless
       image: registry.invalid/muster/agent:0.7.0
@@ -508,7 +508,7 @@ podWithTLS:
         value: /etc/muster/tls/agent/tls.crt
       - name: ETCDCTL_KEY
         value: /etc/muster/tls/agent/tls.key
-      image: gcr.io/etcd-development/etcd:v3.6.16
+      image: gcr.io/etcd-development/etcd:v3.6.18
       lifecycle:
         preStop:
           exec:
@@ -592,7 +592,7 @@ podWithTLS:
       - name: MUSTER_CLUSTER
         value: x-name-x
       - name: MUSTER_ETCD_IMAGE
-        value: gcr.io/etcd-development/etcd:v3.6.16
+        value: gcr.io/etcd-development/etcd:v3.6.18
       - name: MUSTER_PEER_SERVICE
         value: x-name-x-headless
       - name: MUSTER_TLS_NAME

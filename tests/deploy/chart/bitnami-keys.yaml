@@ -146,7 +146,7 @@ image.pullPolicy: Always
 image.pullSecrets: [other]
 image.registry: other
 image.repository: other
-image.tag: v3.5.35
+image.tag: v3.5.37
 initContainers: [{image: 'example.com/extra:1', name: extra}]
 initialClusterState: other
 initialClusterToken: other

@@ -173,7 +173,7 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 		"sickMemberPolicy=Off":                                                          "Report",
 		"service.port=2479":                                                             "set etcd.service.port=2379",
 		"image.repository=bitnamilegacy/etcd image.tag=latest":                          "image.repository=etcd-development/etcd",
-		"image.tag=3.5.25-r1":                                                           "image.tag=v3.6.16",
+		"image.tag=3.5.25-r1":                                                           "image.tag=v3.6.18",
 		"image.tag=v3.4.30":                                                             "from 3.5.11",
 		"extraEnvVars[0].name=ETCD_INITIAL_CLUSTER_STATE":                               "the agent sets",
 		"extraEnvVars[0].name=ETCD_ON_K8S":                                              "no flag --on-k8s",

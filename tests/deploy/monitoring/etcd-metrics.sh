@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes the names of the metrics that a release of etcd exports, for the check of alerts and dashboards:
-#   tests/deploy/monitoring/etcd-metrics.sh "$(tests/testbed/testbed etcd-dir 3.6.16)" >tests/deploy/monitoring/exported/etcd-3.6.txt
+#   tests/deploy/monitoring/etcd-metrics.sh "$(tests/testbed/testbed etcd-dir 3.6.18)" >tests/deploy/monitoring/exported/etcd-3.6.txt
 # Three members run for a moment, one of which is killed: some metrics exist only once something has failed.
 set -euo pipefail
 

@@ -92,7 +92,7 @@ pub struct EtcdClusterSpec {
     #[serde(default, skip_serializing_if = "StatefulSetScalePolicy::is_default")]
     pub stateful_set_scale_policy: StatefulSetScalePolicy,
 
-    /// etcd version, with or without a leading v, for example 3.6.16. You can upgrade
+    /// etcd version, with or without a leading v, for example 3.6.18. You can upgrade
     /// or downgrade by one minor version at a time, and a downgrade requires all
     /// members to be running. These rules also apply after the EtcdCluster or its
     /// StatefulSet is re-created. Default: the version that wrote the cluster's data

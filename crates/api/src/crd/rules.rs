@@ -171,7 +171,7 @@ pub(crate) fn size() -> Rule {
 pub(crate) fn version_form() -> Rule {
     rule(
         format!("self.matches('{VERSION_FORM}')"),
-        "spec.version must have the form 3.6.16 or v3.6.16",
+        "spec.version must have the form 3.6.18 or v3.6.18",
     )
 }
 

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 /// The version of a new cluster whose spec names none.
-pub const DEFAULT: &str = "3.6.16";
+pub const DEFAULT: &str = "3.6.18";
 
 /// The repository of upstream's images.
 pub const DEFAULT_REPOSITORY: &str = "gcr.io/etcd-development/etcd";
@@ -42,7 +42,7 @@ pub struct MinorVersion(pub u32, pub u32);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum VersionError {
     /// The text is not a version.
-    #[error("version {0:?} must have the form 3.6.16 or v3.6.16")]
+    #[error("version {0:?} must have the form 3.6.18 or v3.6.18")]
     Malformed(String),
     /// The version is outside the supported range.
     #[error("etcd {0} is not supported: use a version that is at least {MINIMUM} and lower than {LIMIT}")]
@@ -148,23 +148,23 @@ impl Version {
         MinorVersion(self.major, self.minor)
     }
 
-    /// A message about the known defects of this version: bugs that affect learners, or a watch that returns keys which
-    /// its user may not read (GHSA-xg4h-6gfc-h4m8).
+    /// A message about the known defects of this version. The later fixes are those of a watch (GHSA-xg4h-6gfc-h4m8) and of a
+    /// request with an empty `range_end` (`mkGteRange` in etcd), both of which ignored the user's permissions.
     pub fn advisory(self) -> Option<String> {
-        let (learners, watches) = match (self.major, self.minor) {
-            (3, 5) => (Self::new(3, 5, 31), Self::new(3, 5, 33)),
-            (3, 6) => (Self::new(3, 6, 12), Self::new(3, 6, 14)),
-            (3, 7) => (Self::new(3, 7, 0), Self::new(3, 7, 1)),
+        let (learners, permissions) = match (self.major, self.minor) {
+            (3, 5) => (Self::new(3, 5, 31), Self::new(3, 5, 37)),
+            (3, 6) => (Self::new(3, 6, 12), Self::new(3, 6, 18)),
+            (3, 7) => (Self::new(3, 7, 0), Self::new(3, 7, 5)),
             _ => return None,
         };
         let defects = match self {
-            _ if self < learners => "known bugs that affect learners and watch authorization",
-            _ if self < watches => "a known bug: a watch can return keys that its user may not read",
+            _ if self < learners => "known bugs that affect learners, and let users reach keys beyond their permissions",
+            _ if self < permissions => "a known bug that lets users reach keys beyond their permissions",
             _ => return None,
         };
         let (major, minor) = (self.major, self.minor);
         Some(format!(
-            "etcd {self} has {defects}; upgrade to {watches} or a later {major}.{minor}."
+            "etcd {self} has {defects}; upgrade to {permissions} or a later {major}.{minor}."
         ))
     }
 }
@@ -399,10 +399,10 @@ mod tests {
                 "{text}"
             );
         }
-        for text in ["3.5.31", "3.6.13", "3.7.0"] {
-            assert!(v(text).advisory().is_some_and(|said| said.contains("watch")), "{text}");
+        for text in ["3.5.31", "3.5.36", "3.6.13", "3.6.17", "3.7.0", "3.7.4"] {
+            assert!(v(text).advisory().is_some_and(|said| said.contains("permissions")), "{text}");
         }
-        for text in ["3.5.33", "3.6.14", "3.7.1"] {
+        for text in ["3.5.37", "3.6.18", "3.7.5", DEFAULT] {
             assert!(v(text).advisory().is_none(), "{text}");
         }
     }

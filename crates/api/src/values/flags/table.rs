@@ -4,7 +4,7 @@ use super::value::Kind::{self, Bool, Bytes, Count, Duration, Gates, Integer, Len
 use crate::values::version::Version;
 
 /// The latest patch release of each minor version that the table was compared with.
-pub(super) const COMPARED: [Version; 3] = [Version::new(3, 5, 35), Version::new(3, 6, 16), Version::new(3, 7, 3)];
+pub(super) const COMPARED: [Version; 3] = [Version::new(3, 5, 37), Version::new(3, 6, 18), Version::new(3, 7, 5)];
 
 /// The releases that have a flag: the first one, and the first one without it.
 pub(super) type Releases = (Version, Version);

@@ -13,19 +13,19 @@ fn said(version: &str, upstream: bool, options: &str, present: &str) -> String {
 fn what_etcd_starts_with_is_accepted() {
     for (version, options) in [
         (
-            "3.6.16",
+            "3.6.18",
             "--quota-backend-bytes=0x2_0000_0000 --pre-vote --enable-pprof=T",
         ),
         (
-            "3.6.16",
+            "3.6.18",
             "--quota-backend-bytes=-1 --log-level=WARNING --metrics=any --v=2",
         ),
         (
-            "3.6.16",
+            "3.6.18",
             "--auto-compaction-retention=08 --grpc-keepalive-timeout=1m0.5s",
         ),
-        ("3.6.16", "--heartbeat-interval=200 --corrupt-check-time=0"),
-        ("3.7.3", "--feature-gates=PriorityRequest=true,"),
+        ("3.6.18", "--heartbeat-interval=200 --corrupt-check-time=0"),
+        ("3.7.5", "--feature-gates=PriorityRequest=true,"),
         ("3.5.21", "--enable-v2=false --v2-deprecation=not-yet"),
     ] {
         assert_eq!(said(version, true, options, ""), "", "{options}");
@@ -61,7 +61,7 @@ fn a_value_of_the_wrong_kind_is_refused_with_what_to_write() {
         ("--election-timeout=60000", "at most 50000"),
         ("--memory-mlock --experimental-memory-mlock", "remove one of them"),
     ] {
-        let said = said("3.6.16", true, option, "");
+        let said = said("3.6.18", true, option, "");
         assert!(said.contains(words), "{option}: {said}");
     }
 }
@@ -69,11 +69,11 @@ fn a_value_of_the_wrong_kind_is_refused_with_what_to_write() {
 #[test]
 fn a_flag_is_called_unknown_only_where_that_is_certain() {
     for (version, option, words, of_any_image) in [
-        ("3.6.16", "--enable-v2=false", "removed in 3.6", true),
-        ("3.6.16", "--experimental-enable-v2v3=/a", "removed in 3.6", true),
-        ("3.6.16", "--quota-backend-byte=1", "write --quota-backend-bytes", true),
-        ("3.6.16", "--snapshot-cuont=1", "write --snapshot-count", true),
-        ("3.6.16", "--no-such-flag=1", "etcd --help", false),
+        ("3.6.18", "--enable-v2=false", "removed in 3.6", true),
+        ("3.6.18", "--experimental-enable-v2v3=/a", "removed in 3.6", true),
+        ("3.6.18", "--quota-backend-byte=1", "write --quota-backend-bytes", true),
+        ("3.6.18", "--snapshot-cuont=1", "write --snapshot-count", true),
+        ("3.6.18", "--no-such-flag=1", "etcd --help", false),
         ("3.5.21", "--log-format=json", "added in 3.6.0", false),
         (
             "3.5.21",
@@ -95,6 +95,6 @@ fn a_flag_is_called_unknown_only_where_that_is_certain() {
 
 #[test]
 fn options_that_the_pods_have_are_not_checked_again() {
-    assert_eq!(said("3.6.16", true, "--of-a-fork --pre-vote", "--of-a-fork"), "");
-    assert_ne!(said("3.6.16", true, "--of-a-fork --pre-vote=no", "--of-a-fork"), "");
+    assert_eq!(said("3.6.18", true, "--of-a-fork --pre-vote", "--of-a-fork"), "");
+    assert_ne!(said("3.6.18", true, "--of-a-fork --pre-vote=no", "--of-a-fork"), "");
 }

@@ -149,7 +149,7 @@ async fn remembered(cx: &Ctx) -> Result<()> {
 
     let newest = cx.world.versions.resolve("newest-3.6")?;
     let newest = newest.trim_start_matches('v');
-    let jump = if ran == newest { "3.5.35" } else { newest };
+    let jump = if ran == newest { "3.5.37" } else { newest };
     apply_version(&cluster, 1, Some(jump)).await?;
     let refusal = async || {
         let said = cluster.condition("Stalled").await?;
