@@ -299,11 +299,16 @@ async fn swapped_and_adopted(cx: &Ctx) -> Result<()> {
     }
     cx.world.etcd.put(&cluster.address(1).await?, "later", "kept").await?;
     cx.kubectl.run_line("delete etcdcluster demo --wait=false").await?;
+    until("the stopped pod to terminate", secs(60), async || {
+        ensure!(cluster.pod(0).await?.terminating, "it is not deleted yet");
+        Ok(())
+    })
+    .await?;
+    // It would use up its grace period.
+    for container in ["agent", "etcd"] {
+        cx.fault(&format!("kill {} {container}", cluster.path(0))).await?;
+    }
     until("the pods to go", secs(120), async || {
-        // The stopped pod would use up its grace period.
-        cx.kubectl
-            .run_line("delete pod demo-0 --grace-period=1 --ignore-not-found")
-            .await?;
         ensure!(cluster.pods().await?.is_empty(), "there are pods");
         Ok(())
     })
