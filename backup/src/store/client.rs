@@ -46,8 +46,14 @@ impl StoreConnector {
         patience: Duration,
     ) -> Result<Self, BackupError> {
         let allow_http = settings.take("allow_http");
-        let https_only = allow_http.as_ref().map(Setting::flag).transpose()? == Some(false);
-        endpoint::complete(settings, allow_http.as_ref().filter(|_| https_only))?;
+        let is_allowed = allow_http.as_ref().map(Setting::flag).transpose()?;
+        endpoint::complete(settings, allow_http.as_ref().filter(|_| is_allowed == Some(false)))?;
+        let emulator = settings
+            .get("azure_storage_use_emulator")
+            .map(Setting::flag)
+            .transpose()?;
+        // Otherwise a store could redirect a snapshot to plain HTTP.
+        let https_only = !is_allowed.unwrap_or_else(|| emulator == Some(true) || endpoint::is_plain(settings));
         let mut tls = ClientConfig::builder()
             .with_root_certificates(roots(settings, folder)?)
             .with_no_client_auth();
@@ -86,8 +92,7 @@ impl StoreConnector {
         };
         let store = build(store.https_only(https_only))?;
         // For Azure's emulator `object_store` turns `allow_http` on as well, and asks no metadata service.
-        let emulator = settings.get("azure_storage_use_emulator").map(Setting::flag);
-        let metadata = match emulator.transpose()? {
+        let metadata = match emulator {
             Some(true) => store.clone(),
             _ => build(metadata)?,
         };

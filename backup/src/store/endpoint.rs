@@ -27,6 +27,21 @@ pub(super) fn complete(settings: &mut StoreSettings, https_only: Option<&Setting
     Ok(())
 }
 
+/// Whether the store's own address, once it is complete, starts with `http://`. Google's can also be a field of the account's key.
+pub(super) fn is_plain(settings: &StoreSettings) -> bool {
+    let of_account = || {
+        let account = match settings.get("google_service_account_key") {
+            Some(text) => text.value.clone(),
+            None => std::fs::read_to_string(&settings.get("google_service_account")?.value).ok()?,
+        };
+        let account: serde_json::Value = serde_json::from_str(&account).ok()?;
+        account["gcs_base_url"].as_str().map(str::to_owned)
+    };
+    let own = key(settings).and_then(|key| settings.get(key));
+    let address = own.map(|endpoint| endpoint.value.clone()).or_else(of_account);
+    address.is_some_and(|address| address.starts_with("http://"))
+}
+
 /// Puts the bucket into the endpoint of a virtual-hosted store, where `object_store` expects it, unless it is there.
 ///
 /// # Errors

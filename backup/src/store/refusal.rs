@@ -42,7 +42,7 @@ const HINTS: [(&str, &str); 12] = [
     ),
     (
         "URL scheme is not allowed",
-        "the store's ALLOW_HTTP setting is false: use an https:// address",
+        "an address or a redirect leads to plain HTTP: use https://, or set the store's ALLOW_HTTP to true",
     ),
     (
         "InvalidContentType",

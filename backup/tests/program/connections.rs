@@ -1,5 +1,11 @@
 //! The way to a bucket: endpoints, proxies, and the options of the client.
 
+use std::sync::Arc;
+
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpListener;
+use tokio_rustls::TlsAcceptor;
+
 use crate::bucket::{self, Bucket};
 use crate::etcd::{member, snapshot};
 use crate::seat::Seat;
@@ -67,12 +73,77 @@ async fn plain_http_is_refused_if_the_settings_forbid_it() {
     world.set("GOOGLE_SERVICE_ACCOUNT_KEY", &format!("{key:#}"));
     world.set("allow_http", "0");
     let said = world.run(&["list"]).await.unwrap_err();
-    assert!(said.contains("ALLOW_HTTP setting is false"), "{said}");
+    assert!(said.contains("leads to plain HTTP"), "{said}");
     assert!(!bucket.was_asked());
     let mut world = bucket.world();
     world.export("AWS_ALLOW_HTTP", "false");
     world.set("AWS_ALLOW_HTTP", "true");
     world.run(&["list"]).await.unwrap();
+}
+
+/// Starts an HTTPS server that redirects every request to `target`. Returns its URL and its certificate.
+async fn redirecting_to(target: String) -> (String, String) {
+    let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+    let key = rustls::pki_types::PrivatePkcs8KeyDer::from(own.signing_key.serialize_der());
+    let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let config = config
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth();
+    let config = config
+        .with_single_cert(vec![own.cert.der().clone()], key.into())
+        .unwrap();
+    let acceptor = TlsAcceptor::from(Arc::new(config));
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("https://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move {
+        let response =
+            format!("HTTP/1.1 307 Moved\r\nLocation: {target}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
+        while let Ok((stream, _)) = listener.accept().await {
+            let mut stream = acceptor.accept(stream).await.unwrap();
+            _ = stream.read(&mut [0; 8192]).await;
+            _ = stream.write_all(response.as_bytes()).await;
+            _ = stream.shutdown().await;
+        }
+    });
+    (url, own.cert.pem())
+}
+
+#[tokio::test]
+async fn a_store_with_tls_redirects_to_plain_http_only_if_the_settings_allow_it() {
+    for (store, endpoint) in [
+        ("s3://bucket", "AWS_ENDPOINT"),
+        ("az://bucket", "AZURE_STORAGE_ENDPOINT"),
+        ("gs://bucket", "GOOGLE_BASE_URL"),
+    ] {
+        let bucket = Bucket::start(&[]).await;
+        let (url, certificate) = redirecting_to(format!("{}/bucket?list-type=2", bucket.url)).await;
+        let mut world = World::with_store(store);
+        world.export("AZURE_STORAGE_ACCOUNT_NAME", "account");
+        world.set(endpoint, &url);
+        world.set("ca.crt", &certificate);
+        world.set("skip_signature", "true");
+        let said = world.run(&["list", "--patience", "5"]).await.unwrap_err();
+        assert!(
+            said.contains("leads to plain HTTP") && !bucket.was_asked(),
+            "{store}: {said}"
+        );
+        world.set("allow_http", "true");
+        _ = world.run(&["list", "--patience", "5"]).await;
+        assert!(bucket.was_asked(), "{store}");
+    }
+}
+
+#[tokio::test]
+async fn plain_http_is_used_if_the_key_of_a_google_account_names_it() {
+    let bucket = Bucket::start(&[]).await;
+    let world = World::with_store("gs://bucket");
+    let key = serde_json::json!({
+        "gcs_base_url": bucket.url, "disable_oauth": true, "client_email": "", "private_key": "", "private_key_id": "",
+    });
+    world.set("GOOGLE_SERVICE_ACCOUNT_KEY", &key.to_string());
+    _ = world.run(&["list"]).await;
+    assert!(bucket.was_asked());
 }
 
 #[tokio::test]
