@@ -16,7 +16,7 @@ use muster_api::crd::tls::RotationHold;
 use muster_api::protocol::names::Certificate;
 
 use super::progress::{Rotation, RotationStep};
-use super::rotation::{CaId, Leaf, PAUSE, Pods, grace, is_mounted, later};
+use super::rotation::{CaId, Leaf, PAUSE, Pods, end_of_grace, grace, is_mounted, later};
 
 /// The longest interval between two checks of the external Secrets.
 const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
@@ -79,10 +79,17 @@ pub(super) fn decide(inventory: &ExternalInventory, life: Duration, now: Timesta
     let known = offered.iter().all(|id| inventory.trusted.contains(*id));
     let open: Vec<_> = inventory.offers.iter().filter(|(_, offer)| !offer.taken).collect();
     let pause = (life / 24).clamp(PAUSE, LONGEST_PAUSE);
+    // An offer that comes just before an expiry must not wait for the usual check.
+    let expiry = inventory
+        .present
+        .values()
+        .map(|leaf| leaf.life.ends)
+        .filter(|end| now < *end)
+        .min();
     let mut step = ExternalStep {
         trust: Trust::Keep,
         take: Vec::new(),
-        next_check: later(now, pause),
+        next_check: end_of_grace(now, pause, expiry).max(later(now, PAUSE)),
         stuck: Vec::new(),
     };
     let signing = inventory.signing(life, now);
@@ -144,14 +151,13 @@ impl ExternalInventory {
     fn signing(&self, life: Duration, now: Timestamp) -> Option<Rotation> {
         let replaced = self.offers.iter().filter_map(|(certificate, offer)| {
             let present = self.present.get(certificate)?;
-            (!offer.taken && now < present.life.ends && !offer.follows(present)).then(|| present.life.warning())
+            (!offer.taken && now < present.life.ends && !offer.follows(present)).then_some(present.life)
         });
-        let limit = Some(replaced.min()?).filter(|_| self.hold == Some(RotationHold::BeforeSigning));
-        Some(Rotation::new(
-            RotationStep::Sign,
-            later(self.changed, grace(life)),
-            limit,
-        ))
+        let expiry = replaced.clone().map(|life| life.ends).min()?;
+        let limit = replaced.map(|life| life.warning()).min();
+        let limit = limit.filter(|_| self.hold == Some(RotationHold::BeforeSigning));
+        let due = end_of_grace(self.changed, grace(life), Some(expiry));
+        Some(Rotation::new(RotationStep::Sign, due, limit))
     }
 
     /// The step after which only the CAs of the offers are trusted. A hold lasts indefinitely.
@@ -365,6 +371,21 @@ mod tests {
         assert_eq!(hour(Some(RotationHold::BeforeSigning)), (false, 2));
         assert_eq!(hour(Some(RotationHold::BeforeRetiring)), (true, 2));
         assert_eq!(hour(None), (true, 1));
+    }
+
+    #[test]
+    fn the_grace_period_ends_before_the_first_expiry() {
+        let mut world = World::new(3);
+        let ends = later(world.now, LEAF / 6);
+        world.inventory.present.get_mut(&Certificate::Agent).unwrap().life.ends = ends;
+        assert!(decide(&world.inventory, 1000 * LEAF, world.now).next_check < ends);
+        (0..4).for_each(|which| world.happen(Event::Offer(which, 9, Named::Signer)));
+        world.settle_steps();
+        (0..3).for_each(|pod| world.happen(Event::Replace(pod)));
+        assert_eq!(world.settle_steps().take, [], "clients get a grace period");
+        world.happen(Event::Minutes(5));
+        world.settle_steps();
+        assert!(world.inventory.offers.values().all(|offer| offer.taken), "{world:?}");
     }
 
     fn named() -> impl Strategy<Value = Named> {

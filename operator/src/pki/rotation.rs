@@ -141,6 +141,13 @@ pub(crate) fn grace(life: Duration) -> Duration {
     (life / 3).min(LONGEST_GRACE)
 }
 
+/// When a grace period that has begun at `start` ends. It takes at most half of the time until the first `expiry` of the certificates
+/// that it keeps in use, so that the pods get the new ones in time.
+pub(super) fn end_of_grace(start: Timestamp, grace: Duration, expiry: Option<Timestamp>) -> Timestamp {
+    let left = |expiry: Timestamp| Duration::try_from(expiry.duration_since(start)).unwrap_or_default();
+    later(start, expiry.map_or(grace, |expiry| grace.min(left(expiry) / 2)))
+}
+
 impl Step {
     /// A step after which the Secrets are checked again at once.
     fn new(change: Change, issue: Vec<Certificate>, now: Timestamp) -> Self {
@@ -181,8 +188,8 @@ pub(crate) fn decide(seen: &Inventory, life: Duration, now: Timestamp) -> Step {
         let due = seen.due(signer, now);
         let next_check = match seen.pods {
             Pods::Behind => later(now, PAUSE),
-            // A hold may outlast the certificates, so they still have to be renewed.
-            _ if signing.held && signer.is_some() => seen.renewals().fold(known, Timestamp::min),
+            // The wait may outlast the certificates, so they still have to be renewed.
+            _ if signer.is_some() => seen.renewals().fold(known, Timestamp::min),
             _ => known,
         };
         let (issue, stuck) = match signer {
@@ -236,12 +243,14 @@ impl Inventory {
     /// The step at which `next` starts to sign. A hold lasts until the expiry warning of the old CA or, if that CA can
     /// no longer sign, until the first expiry warning of a certificate.
     fn signing(&self, next: &Authority, grace: Duration, now: Timestamp) -> Rotation {
-        let limit = match self.signer.as_ref().filter(|signer| now < signer.life.ends) {
-            Some(signer) => Some(signer.life.warning()),
-            None => self.leaves.values().map(|leaf| leaf.life.warning()).min(),
+        let lives: Vec<_> = match self.signer.as_ref().filter(|signer| now < signer.life.ends) {
+            Some(signer) => vec![signer.life],
+            None => self.leaves.values().map(|leaf| leaf.life).collect(),
         };
+        let due = end_of_grace(next.life.begins, grace, lives.iter().map(|life| life.ends).min());
+        let limit = lives.iter().map(|life| life.warning()).min();
         let limit = limit.filter(|_| self.hold == Some(RotationHold::BeforeSigning));
-        Rotation::new(RotationStep::Sign, later(next.life.begins, grace), limit)
+        Rotation::new(RotationStep::Sign, due, limit)
     }
 
     /// The step after which only `signer` is trusted. A hold lasts until `signer` itself is due for rotation.

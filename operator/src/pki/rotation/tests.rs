@@ -98,6 +98,23 @@ fn an_authority_is_replaced_in_three_steps_and_then_nothing_is_left_of_it() {
 }
 
 #[test]
+fn a_lost_authority_is_replaced_before_the_certificates_expire() {
+    let mut world = World::new(3);
+    let expiry = later(world.now, LEAF);
+    world.happen(Event::Minutes(40));
+    world.happen(Event::LoseAuthority);
+    assert_eq!(world.step().change, Change::Prepare);
+    (0..3).for_each(|pod| world.happen(Event::Replace(pod)));
+    let due = world.step().next_check;
+    assert!(
+        world.now < due && later(due, Duration::from_secs(120)) < expiry,
+        "{due}"
+    );
+    world.pass(due);
+    assert_eq!(world.step().change, Change::Promote);
+}
+
+#[test]
 fn what_a_clock_has_made_that_was_ahead_delays_nothing() {
     let all = [Change::Prepare, Change::Promote, Change::Retire];
     for (last, left) in [(Change::Prepare, &all[..]), (Change::Promote, &all[2..])] {
