@@ -46,6 +46,23 @@ tests:
         failure_mode: A seat is stuck waiting
         runbook: docs/troubleshooting/failure-modes.md#a-seat-is-stuck-waiting
 
+- name: a member that locks new clients out is reported
+  interval: 1m
+  input_series:
+  - series: muster_agent_seat{job="muster-agent", namespace="shop", cluster="db", pod="db-1", phase="Voter", reason="CertificateUnusable"}
+    values: 1x20
+  alert_rule_test:
+  - alertname: MusterSeatWaits
+    eval_time: 16m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-1}
+      exp_annotations:
+        summary: An etcd pod has been waiting for 15 minutes.
+        description: >-
+          shop/db-1 is waiting with reason CertificateUnusable. For details, run: kubectl muster why db --namespace shop
+        failure_mode: A seat is stuck waiting
+        runbook: docs/troubleshooting/failure-modes.md#a-seat-is-stuck-waiting
+
 - name: seats that wait for a person
   interval: 1m
   input_series:
