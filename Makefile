@@ -152,6 +152,10 @@ deny: ## check the dependencies' licences, versions and advisories against deny.
 	@command -v cargo-deny >/dev/null || { echo "cargo-deny is missing: cargo install --locked cargo-deny" >&2; exit 1; }
 	cargo deny --workspace --locked check $(CHECKS)
 
+.PHONY: newest-etcd
+newest-etcd: ## check that the default etcd is the newest patch release (needs the network)
+	@hack/newest-etcd.sh
+
 .PHONY: audit-age
 audit-age: ## check the program age, which the backup image ships, for known vulnerabilities (needs the network)
 	go run golang.org/x/vuln/cmd/govulncheck@latest -mode=binary "$$(hack/age.sh)"

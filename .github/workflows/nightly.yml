@@ -37,6 +37,9 @@ jobs:
           - name: newest Kubernetes
             command: make e2e SUITE=ci JOBS=3
             kubernetes: "1.37"
+          - name: the chart's rollouts on the newest Kubernetes
+            command: make e2e SCENARIO=chart-stuck-crash,chart-stuck-crash-ephemeral,chart-new-ca-ephemeral,chart-one-crashes
+            kubernetes: "1.37"
           - name: etcd 3.5
             command: make e2e SUITE=main JOBS=3 ETCD=newest-3.5 && make faults ETCD=newest-3.5
           - name: etcd 3.7
@@ -108,6 +111,8 @@ jobs:
             command: make model
           - name: pairs of operations
             command: make operations SEED=1,2,3
+          - name: newest patch release of etcd
+            command: make newest-etcd
           - name: dependencies
             command: cargo install --locked cargo-deny && make deny
     name: ${{ matrix.name }}
