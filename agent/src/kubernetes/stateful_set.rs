@@ -27,6 +27,8 @@ pub(crate) struct SeatSetSpec {
     pub(crate) ordinals: Option<StatefulSetOrdinals>,
     #[serde(default)]
     template: Template,
+    #[serde(default, rename = "updateStrategy")]
+    update_strategy: serde_json::Value,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -78,6 +80,14 @@ impl SeatSet {
         secret["name"].as_str().zip(secret["items"][0]["key"].as_str())
     }
 
+    /// Whether Kubernetes itself is to replace the pod of this seat, which has this revision.
+    pub(super) fn replaces(&self, seat: u32, revision: &str) -> bool {
+        let strategy = &self.spec.update_strategy;
+        let partition = strategy["rollingUpdate"]["partition"].as_u64().unwrap_or(0);
+        let is_outdated = (self.status.update_revision.as_ref()).is_some_and(|newest| newest != revision);
+        is_outdated && strategy["type"] != "OnDelete" && u64::from(seat) >= partition
+    }
+
     /// Whether a rollout is in progress: some pods have an older template or do not exist yet.
     pub(crate) fn rolls(&self) -> bool {
         let updated = self.status.updated_replicas.unwrap_or(0);
@@ -96,6 +106,21 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+
+    #[test]
+    fn kubernetes_replaces_an_outdated_pod_unless_the_strategy_spares_it() {
+        for (strategy, revision, expected) in [
+            (json!({ "type": "RollingUpdate" }), "db-1", true),
+            (json!({ "type": "RollingUpdate" }), "db-2", false),
+            (json!({ "type": "OnDelete" }), "db-1", false),
+            (json!({ "rollingUpdate": { "partition": 1 } }), "db-1", true),
+            (json!({ "rollingUpdate": { "partition": 2 } }), "db-1", false),
+        ] {
+            let set = json!({ "metadata": {}, "spec": { "updateStrategy": strategy }, "status": { "updateRevision": "db-2" } });
+            let set: SeatSet = serde_json::from_value(set).unwrap();
+            assert_eq!(set.replaces(1, revision), expected, "{strategy} {revision}");
+        }
+    }
 
     #[test]
     fn a_rollout_lasts_until_all_pods_are_updated() {

@@ -1,6 +1,6 @@
 //! Reads and watches the StatefulSet that owns this pod, and reads the EtcdCluster that owns the StatefulSet.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -33,6 +33,8 @@ use crate::process::runtime::send_change;
 /// The initial and maximum backoff before a failed watch is restarted. Jitter can double them.
 const MIN_BACKOFF: Duration = Duration::from_millis(150);
 const MAX_BACKOFF: Duration = Duration::from_secs(6);
+/// How long the read of this pod may delay a watch event.
+const POD_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What the StatefulSet showed at the last read or watch event.
 #[derive(Debug, Clone, Default)]
@@ -62,6 +64,8 @@ pub(crate) struct Settings {
     pub(crate) sick_member_policy: SickMemberPolicy,
     /// Whether a rollout is in progress.
     pub(crate) rolls: bool,
+    /// Whether Kubernetes' own rollout has yet to replace this pod.
+    pub(crate) awaits_rollout: bool,
     /// See [`SeatSet::size_limit`].
     pub(crate) size_limit: Option<u64>,
 }
@@ -72,6 +76,8 @@ pub(crate) struct WorkloadReader {
     api: Kubernetes,
     /// The StatefulSet that owns this pod, by UID, as last read from the pod.
     owner: Mutex<Option<String>>,
+    /// The revision of this pod's template, once the pod has been read.
+    revision: OnceLock<String>,
     /// The EtcdCluster that owns the StatefulSet, if there is one.
     cluster: watch::Sender<Option<String>>,
     /// The EtcdCluster, or else the StatefulSet.
@@ -84,6 +90,7 @@ impl WorkloadReader {
         Self {
             api,
             owner: Mutex::default(),
+            revision: OnceLock::new(),
             cluster: watch::Sender::new(None),
             subject: watch::Sender::new(None),
             // Nothing automatic is done until the StatefulSet has been read.
@@ -133,24 +140,33 @@ impl WorkloadReader {
         let Some(set) = self.api.stateful_sets.get_opt(&name).await? else {
             return Ok((Workload::Missing, None));
         };
-        self.note(&set);
         let uid = set.uid().unwrap_or_default();
+        self.note(&set);
         if self.owner_uid().as_deref() != Some(uid.as_str()) {
-            let pod = self.api.pods.get_metadata(&self.api.config.pod).await?;
-            let same = pod.uid().as_deref() == Some(self.api.config.pod_uid.as_str());
-            let owner = pod
-                .owner_references()
-                .iter()
-                .find(|o| o.controller == Some(true) && o.kind == "StatefulSet");
-            if let Ok(mut known) = self.owner.lock() {
-                *known = owner.filter(|_| same).map(|o| o.uid.clone());
-            }
+            self.read_pod().await?;
         }
         Ok(if self.owner_uid().as_deref() == Some(uid.as_str()) {
             (wants(&set), replacement::order(&set))
         } else {
             (Workload::NotMine, None)
         })
+    }
+
+    /// Reads this pod's owner and revision.
+    async fn read_pod(&self) -> Result<(), kube::Error> {
+        let pod = self.api.pods.get_metadata(&self.api.config.pod).await?;
+        let same = pod.uid().as_deref() == Some(self.api.config.pod_uid.as_str());
+        let owner = pod
+            .owner_references()
+            .iter()
+            .find(|o| o.controller == Some(true) && o.kind == "StatefulSet");
+        if let Ok(mut known) = self.owner.lock() {
+            *known = owner.filter(|_| same).map(|o| o.uid.clone());
+        }
+        if same && let Some(revision) = pod.labels().get("controller-revision-hash") {
+            _ = self.revision.set(revision.clone());
+        }
+        Ok(())
     }
 
     /// Watches the StatefulSet and sends each change to `hint`. A hint triggers a fresh read, but never a membership
@@ -178,6 +194,10 @@ impl WorkloadReader {
                 Ok(set) => {
                     backoff.reset();
                     listed = set.is_some();
+                    if set.as_ref().is_some_and(SeatSet::rolls) && self.revision.get().is_none() {
+                        // After a failure, the pod counts as outdated until the next read.
+                        _ = tokio::time::timeout(POD_TIMEOUT, self.read_pod()).await;
+                    }
                     match &set {
                         Some(set) => self.note(set),
                         // A recreated StatefulSet will specify its own listener.
@@ -205,6 +225,8 @@ impl WorkloadReader {
 
     fn note(&self, set: &SeatSet) {
         let name = cluster_of(set).map(|o| o.name.clone());
+        let revision = self.revision.get().map_or("", String::as_str);
+        let is_replaced = |seat: u32| set.replaces(seat, revision);
         self.settings.send_replace(Arc::new(Settings {
             installer: match name {
                 Some(_) => Installer::Operator,
@@ -231,6 +253,7 @@ impl WorkloadReader {
             slow_disk_policy: SlowDiskPolicy::of(set),
             sick_member_policy: SickMemberPolicy::of(set),
             rolls: set.rolls(),
+            awaits_rollout: set.rolls() && self.api.config.seat().is_ok_and(is_replaced),
             size_limit: set.size_limit(),
         }));
         send_change(&self.cluster, name);

@@ -302,6 +302,7 @@ impl Launch {
             LinkEvent::Message(FromAgent::Admit { plan }) => self.readiness.send_modify(|now| now.admit(plan)),
             LinkEvent::Message(FromAgent::Restart { plan, manner }) => self.restart(plan, manner),
             LinkEvent::Message(FromAgent::Drain { drain }) => self.set_draining(drain),
+            LinkEvent::Message(FromAgent::KeepReady { keep }) => self.readiness.send_modify(|now| now.keep_ready(keep)),
             LinkEvent::Message(FromAgent::Leaving) => self.leaving = self.etcd.is_some(),
             LinkEvent::Message(FromAgent::Noted { plan }) => {
                 self.unreported.take_if(|exit| exit.plan == plan);

@@ -4,6 +4,9 @@
 //! etcd has no such state, so the launcher serves the probe. It reports etcd's own readiness, unless the agent is
 //! draining the pod or etcd is stopping or stopped. The launcher is PID 1 of the container, so the probe works without
 //! the agent. After a resumption it waits for the agent to compare the member's data, but only for [`TIME_TO_VERIFY`].
+//!
+//! Kubernetes 1.37 deletes an unready pod that its rollout has yet to replace. If the data is in such a pod, the agent therefore has it kept
+//! ready. Only a withdrawal overrides that, and the agent withdraws only if a quorum serves without this member.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -54,6 +57,10 @@ pub(crate) struct Readiness {
     /// The time before which no check counts as successful.
     withdrawn_until: Option<Instant>,
     hold: Option<Hold>,
+    /// True if the agent wants the pod to stay ready once it is.
+    keeps_ready: bool,
+    /// True if it has been ready since that order, and since the last withdrawal.
+    is_kept: bool,
 }
 
 /// The wait for the agent's verdict about the data from which etcd has resumed.
@@ -90,6 +97,12 @@ impl Readiness {
         self.hold.take_if(|hold| hold.plan == plan);
     }
 
+    /// Starts or stops keeping the pod ready.
+    pub(super) fn keep_ready(&mut self, keep: bool) {
+        self.keeps_ready = keep;
+        self.is_kept = keep && self.is_ready();
+    }
+
     /// Records that the agent was told that etcd serves.
     pub(super) fn note_announced(&mut self) {
         if let Some(hold) = &mut self.hold {
@@ -110,6 +123,7 @@ impl Readiness {
     /// Tolerates no more failed checks, because other members serve. The first successful check after [`WITHDRAWAL`] ends this.
     pub(super) fn withdraw(&mut self) {
         self.ready = false;
+        self.is_kept = false;
         self.withdrawn_until = Some(Instant::now() + WITHDRAWAL);
     }
 
@@ -127,22 +141,24 @@ impl Readiness {
             self.misses = self.misses.saturating_add(1);
             self.ready &= self.misses <= MISSES;
         }
+        self.keep_ready(self.keeps_ready);
     }
 
     pub(super) fn is_ready(&self) -> bool {
-        self.runs.is_some() && !self.draining && !self.stopping && self.ready && self.hold.is_none()
+        let serves = self.runs.is_some() && !self.stopping && self.ready && self.hold.is_none();
+        !self.draining && (serves || self.is_kept)
     }
 
     pub(super) fn answer(&self) -> Answer {
         let why = match self {
+            _ if self.is_ready() => return Answer::text(StatusCode::OK, "ok\n"),
             Self { runs: None, .. } => "etcd is not running",
             Self { draining: true, .. } => {
                 "draining: the member is leaving, is being defragmented or has other data than the majority, or the pod is terminating"
             }
             Self { stopping: true, .. } => "etcd is shutting down",
             Self { ready: false, .. } => "etcd does not report ready",
-            Self { hold: Some(_), .. } => "the member's data is being compared with the other members'",
-            _ => return Answer::text(StatusCode::OK, "ok\n"),
+            _ => "the member's data is being compared with the other members'",
         };
         Answer::text(StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"))
     }
@@ -253,6 +269,24 @@ mod tests {
         assert!(!is_ready(&readiness));
         readiness.note_check(true);
         assert!(is_ready(&readiness));
+    }
+
+    #[test]
+    fn a_pod_that_is_kept_ready_outlasts_its_quorum_and_a_restart_but_not_a_withdrawal() {
+        let mut readiness = Readiness::default();
+        readiness.note_run(Some((Pid::INIT, "data".into())));
+        readiness.keep_ready(true);
+        assert!(!is_ready(&readiness), "it has never served");
+        readiness.note_check(true);
+        for _ in 0..=MISSES {
+            readiness.note_check(false);
+        }
+        readiness.note_run(None);
+        assert!(is_ready(&readiness));
+        let mut released = readiness.clone();
+        released.keep_ready(false);
+        readiness.withdraw();
+        assert!(!is_ready(&released) && !is_ready(&readiness));
     }
 
     /// A check that ends with this result after so many seconds.

@@ -135,9 +135,9 @@ impl Certificates {
         self.trust.as_ref().is_none_or(|trust| *trust == trust_digest(bundle))
     }
 
-    /// The validity of each mounted certificate, by directory name. The entry `authority` is the CA that expires last.
-    /// Unreadable certificates are skipped.
-    pub(crate) fn validities(&self) -> Vec<(&'static str, Validity)> {
+    /// The validity of each mounted certificate, by directory name. The entry `authority` is the CA that expires last in the mounted
+    /// bundle, or in one of the files `loaded` if that is sooner. Unreadable certificates are skipped.
+    pub(crate) fn validities(&self, loaded: &[PathBuf]) -> Vec<(&'static str, Validity)> {
         if !self.are_used() {
             return Vec::new();
         }
@@ -150,16 +150,18 @@ impl Certificates {
                 begin: seconds(validity.not_before)?,
             })
         };
-        let validities = |certificate, file| {
-            let text = self.read(certificate, file).unwrap_or_default();
+        let validities = |file: &PathBuf| {
+            let text = std::fs::read(file).unwrap_or_default();
             let chain = CertificateDer::pem_slice_iter(&text).flatten();
             chain.filter_map(life).collect::<Vec<_>>()
         };
         // The leaf certificate comes first in the chain, followed by its issuers.
         let own = Certificate::MOUNTED
             .into_iter()
-            .filter_map(|which| Some((which.folder(), *validities(which, "tls.crt").first()?)));
-        let authorities = validities(Certificate::Server, "ca.crt").into_iter().max();
+            .filter_map(|which| Some((which.folder(), *validities(&self.path(which, "tls.crt")).first()?)));
+        let mounted = self.path(Certificate::Server, "ca.crt");
+        let bundles = loaded.iter().chain([&mounted]);
+        let authorities = bundles.filter_map(|bundle| validities(bundle).into_iter().max()).min();
         own.chain(authorities.map(|life| ("authority", life))).collect()
     }
 

@@ -3,6 +3,7 @@
 //! etcd reads its certificates for each handshake, but its CAs only when it starts. So a certificate of a new CA locks out every new
 //! connection, while the open ones keep the cluster running.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
@@ -18,6 +19,9 @@ use rustls::{CertificateError, RootCertStore};
 use x509_cert::der::Decode as _;
 
 use super::certificates::Certificates;
+
+/// The certificates whose `ca.crt` etcd loads when it starts. The agents read theirs for each connection.
+pub(crate) const LOADED: [Certificate; 2] = [Certificate::Server, Certificate::Peer];
 
 /// Each certificate that is shown, and the one whose `ca.crt` verifies it: at etcd's client port, at both ends of a peer connection, and
 /// in the agents.
@@ -93,7 +97,46 @@ pub(crate) fn find_unusable(certificates: &Certificates, run_dir: Option<&Path>,
         })
     };
     let mounted = HANDSHAKES.into_iter().find_map(against_mounted);
-    mounted.or_else(|| HANDSHAKES.into_iter().find_map(against_loaded))
+    let mut of_etcd = HANDSHAKES.into_iter().filter(|(_, verifier)| LOADED.contains(verifier));
+    mounted.or_else(|| of_etcd.find_map(against_loaded))
+}
+
+/// Whether a restart would make etcd trust one of its CAs for longer, and would cost it none. A CA with a new key is another CA.
+pub(crate) fn has_renewed_ca(certificates: &Certificates, run_dir: &Path, now: Duration) -> bool {
+    let mut is_renewed = false;
+    for certificate in LOADED {
+        let mounted = expiries(&certificates.path(certificate, "ca.crt"), now);
+        for (ca, loaded_until) in expiries(&run_dir.join(loaded_file(certificate)), now) {
+            match mounted.get(&ca) {
+                Some(until) if *until >= loaded_until => is_renewed |= *until > loaded_until,
+                _ => return false,
+            }
+        }
+    }
+    is_renewed
+}
+
+/// The last expiry of each CA that is valid `now` in a PEM file, by its name and public key.
+fn expiries(file: &Path, now: Duration) -> BTreeMap<(String, Vec<u8>), Duration> {
+    let bundle = std::fs::read(file).unwrap_or_default();
+    let mut found = BTreeMap::new();
+    for ca in CertificateDer::pem_slice_iter(&bundle).flatten() {
+        let Ok(ca) = x509_cert::Certificate::from_der(&ca) else {
+            continue;
+        };
+        let content = ca.tbs_certificate();
+        let ends = content.validity().not_after.to_unix_duration();
+        if (content.validity().not_before.to_unix_duration()..ends).contains(&now) {
+            let key = content
+                .subject_public_key_info()
+                .subject_public_key
+                .raw_bytes()
+                .to_vec();
+            let last = found.entry((content.subject().to_string(), key)).or_insert(ends);
+            *last = ends.max(*last);
+        }
+    }
+    found
 }
 
 /// Verifies the PEM `chain` of the certificate `shown` against the `bundle` of `verifier`, at `now` after the Unix epoch.

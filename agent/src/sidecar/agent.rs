@@ -101,6 +101,7 @@ impl Agent {
         if decision.drains || !self.maintenance.data_check.is_unverified() {
             executor.update_readiness(member, decision, now);
         }
+        executor.protect_ephemeral_data();
         executor.await_snapshot(member, decision).await;
         executor
             .execute(member, decision, &mut self.reporter, &mut self.metrics, now)

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use muster_api::protocol::names::{CLIENT_PORT, Names};
 use muster_api::protocol::transport::PeerListener;
 use muster_api::protocol::workload::AuthWish;
-use muster_membership::{Defragmentation, Me, Seat, Time};
+use muster_membership::{Me, PlannedRestart, RestartStage, Seat, Time};
 use tokio::sync::watch;
 
 use crate::etcd::{Etcd, PendingRequests, is_disk_full};
@@ -31,8 +31,8 @@ pub(crate) struct Context {
     pub(crate) birth: BirthStore,
     /// The birth record, while its watch works.
     pub(crate) watched_record: watch::Sender<Option<WatchedRecord>>,
-    /// The stage of the local member's long defragmentation. Its task begins and ends it, and the loop restarts etcd in between.
-    pub(crate) defragmentation: watch::Sender<Option<Defragmentation>>,
+    /// The local member's planned restart. A task begins and ends it, and the loop restarts etcd in between.
+    pub(crate) restart: watch::Sender<Option<PlannedRestart>>,
     pub(crate) etcd: Etcd,
     /// Reads from etcd whose responses may arrive in a later iteration.
     pub(crate) requests: PendingRequests,
@@ -59,7 +59,7 @@ impl Context {
             launcher,
             birth: BirthStore::new(api.clone()),
             watched_record: watch::Sender::default(),
-            defragmentation: watch::Sender::default(),
+            restart: watch::Sender::default(),
             api,
             workload,
             requests: PendingRequests::over(&etcd),
@@ -166,14 +166,14 @@ impl Context {
             .is_some_and(|exit| is_disk_full(&exit.stderr))
     }
 
-    /// Moves the defragmentation to another stage. Returns false if it was not in the stage `from`.
-    pub(crate) fn advance_defragmentation(&self, from: Option<Defragmentation>, to: Option<Defragmentation>) -> bool {
-        self.defragmentation.send_if_modified(|stage| {
-            let is_there = *stage == from;
-            if is_there {
-                *stage = to;
-            }
-            is_there
+    /// Moves the planned restart to another stage, or ends it. Returns false if it was not in the stage `from`.
+    pub(crate) fn advance_restart(&self, from: RestartStage, to: Option<RestartStage>) -> bool {
+        self.restart.send_if_modified(|restart| {
+            let Some(present) = restart.take_if(|present| present.stage == from) else {
+                return false;
+            };
+            *restart = to.map(|stage| PlannedRestart { stage, ..present });
+            true
         })
     }
 

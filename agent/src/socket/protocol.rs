@@ -258,6 +258,8 @@ pub(crate) enum FromAgent {
     Restart { plan: u64, manner: StopManner },
     /// Start or stop failing the readiness probe.
     Drain { drain: bool },
+    /// Start or stop keeping the pod ready while etcd does not serve.
+    KeepReady { keep: bool },
     /// The member is about to be removed, which makes etcd exit with 0. The container must keep running.
     Leaving,
     /// Acknowledges the exit of this plan.

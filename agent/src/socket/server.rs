@@ -28,6 +28,8 @@ pub(crate) struct LauncherState {
     pub(crate) phase: LauncherPhase,
     /// True if the launcher fails the readiness probe at an agent's request.
     pub(crate) draining: bool,
+    /// The last order to keep the pod ready, or not to, that this launcher has had from this agent.
+    pub(crate) keeps_ready: Option<bool>,
     /// True if an earlier agent stopped etcd to leave the cluster, and etcd has not restarted since.
     pub(crate) ended: bool,
     /// The programs that etcd's image lacks.
@@ -161,6 +163,12 @@ impl LauncherHandle {
     pub(crate) fn send_drain(&self, drain: bool) -> Result<(), NotConnected> {
         self.shared
             .order(FromAgent::Drain { drain }, |state| state.draining = drain)
+    }
+
+    /// Starts or stops keeping the pod ready while etcd does not serve.
+    pub(crate) fn send_keep_ready(&self, keep: bool) -> Result<(), NotConnected> {
+        self.shared
+            .order(FromAgent::KeepReady { keep }, |state| state.keeps_ready = Some(keep))
     }
 
     /// Fails the readiness probe for some seconds, and then until etcd reports ready.
@@ -302,6 +310,7 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
             state.missing = missing;
             state.memory = memory;
             state.draining = draining;
+            state.keeps_ready = None;
             state.ended = ended;
             state.connected = true;
             state.launch_id = Some(launch_id);

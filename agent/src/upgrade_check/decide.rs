@@ -69,6 +69,12 @@ fn check(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
              `etcdctl --user root:PASSWORD auth disable` after the upgrade",
         ));
     }
+    if found.set.as_ref().is_some_and(|set| set.has_own_ca != change.own_ca) {
+        return Err(Risky.because(
+            "the certificates would come from another CA, which locks all clients out: keep tls.mode and tls.issuerRef, or hand the \
+             cluster to the operator, which changes the CA online",
+        ));
+    }
     if let Some(lockout) = found.lockout {
         return Err(lockout.refusal(names));
     }
@@ -250,7 +256,8 @@ impl Found {
         }
         // No check runs when the rollout resumes.
         let may_end = |seat: u32| self.check_gate(names, change, Act::EndPod(seat), 0..0).is_ok();
-        let is_safe = Votes::of(self).down == 0 && (0..self.replicas()).all(may_end);
+        let are_all_up = Votes::of(self).down == 0 && self.replaced_at_once(kept).len() < 2;
+        let is_safe = are_all_up && (0..self.replicas()).all(may_end);
         let cause =
             "the change would reach no running pod, because a partition or OnDelete pauses the StatefulSet's rollout";
         Err(Risky.because(cause).with(is_safe.then_some(Cure::ResumeRollout)))
@@ -338,7 +345,23 @@ impl Found {
             };
             verdict.map_err(|refusal| refusal.with(self.paused_rollout(names, change)))?;
         }
-        Ok(())
+        let mut at_once = self.replaced_at_once(kept);
+        at_once.retain(|seat| *seat >= self.partition() && is_replaced(seat));
+        let verdict = self.check_at_once(names, change, &at_once);
+        verdict.map_err(|refusal| refusal.with(self.paused_rollout(names, change)))
+    }
+
+    /// Checks that Kubernetes may delete these pods together.
+    fn check_at_once(&self, names: &Names, change: &Change, seats: &[u32]) -> Result<(), Refusal> {
+        if !Votes::of(self).survive_without(seats) {
+            let pods: Vec<_> = seats.iter().rev().map(|seat| names.pod(*seat)).collect();
+            return Err(Unhealthy.because(format!(
+                "Kubernetes would replace {} at once, because they are not ready, and that would cost the quorum",
+                pods.join(" and ")
+            )));
+        }
+        let check_copy = |seat: &u32| self.check_gate(names, change, Act::EndPod(*seat), 0..0);
+        seats.iter().try_for_each(check_copy)
     }
 
     /// The cure that puts off the rollout until all members serve. `None` if it would not help, or could cost data.
@@ -361,11 +384,15 @@ impl Found {
         let lasts = |seat| !change.ephemeral && self.pvcs.get(&seat).is_some_and(|pvc| !pvc.terminating);
         let can_spare_copies = replicas >= 3 && 2 * first.len() < replicas.min(votes.replicas()) as usize;
         let is_safe = first.iter().all(may_end) && (can_spare_copies || (0..replicas).all(lasts));
-        let helps = self.set.is_some() && !(first.is_empty() && leaving.is_empty());
+        let mut in_turn = self.replaced_at_once(replicas);
+        in_turn.retain(|seat| self.serves(*seat));
+        let helps = self.set.is_some() && !(first.is_empty() && in_turn.is_empty() && leaving.is_empty());
         (helps && is_safe).then_some(Cure::PauseRollout {
             replicas,
             first,
+            in_turn,
             leaving,
+            undoes: self.has_unfinished_rollout(),
         })
     }
 

@@ -34,6 +34,9 @@ pub(super) struct Change {
     /// The new pods use TLS.
     #[arg(long)]
     pub(super) tls: bool,
+    /// Their certificates come from the chart's own CA.
+    #[arg(long, env = "MUSTER_OWN_CA")]
+    pub(super) own_ca: bool,
     /// The new pods have root's password.
     #[arg(long)]
     pub(super) password: bool,
@@ -60,6 +63,8 @@ pub(super) struct Found {
     /// The specs of the PVCs that have a volume.
     pub(super) bound_pvcs: BTreeMap<u32, PvcSpec>,
     pub(super) lockout: Option<Lockout>,
+    /// Whether a rollout deletes all outdated pods that are not ready at once, as it does from Kubernetes 1.37 on.
+    pub(super) replaces_unready: bool,
 }
 
 /// Why the new pods could not log in to etcd.
@@ -81,6 +86,8 @@ pub(super) struct FoundSet {
     pub(super) is_operated: bool,
     /// Whether it has a manual change that Helm may revert, which would replace the pods even if the digest is the same.
     pub(super) is_edited: bool,
+    /// Whether its certificates come from the chart's own CA.
+    pub(super) has_own_ca: bool,
     pub(super) uid: String,
     /// The name of its Helm release. `None` if another tool applies the chart.
     pub(super) release: Option<String>,
@@ -184,6 +191,18 @@ impl Found {
     pub(super) fn serves(&self, seat: u32) -> bool {
         let is_up = |pod: &FoundPod| pod.facts.ready && !pod.facts.terminating && pod.has_leader();
         self.pods.get(&seat).is_some_and(|pod| is_up(pod) && pod.votes())
+    }
+
+    /// Whether the pods have not all reached the last release's template.
+    pub(super) fn has_unfinished_rollout(&self) -> bool {
+        let wanted = self.set.as_ref().and_then(|set| set.update_revision.as_ref());
+        wanted.is_some() && self.pods.values().any(|pod| pod.revision.as_ref() != wanted)
+    }
+
+    /// The seats below `kept` whose pods a rollout would delete at once, highest first.
+    pub(super) fn replaced_at_once(&self, kept: u32) -> Vec<u32> {
+        let is_unready = |seat: &u32| self.replaces_unready && self.pods.get(seat).is_some_and(|pod| !pod.is_available);
+        (0..kept).rev().filter(is_unready).collect()
     }
 
     /// The seat that does not serve because it is being defragmented.

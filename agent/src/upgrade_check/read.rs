@@ -19,7 +19,7 @@ use muster_api::gate::{PodFacts, PvcFacts};
 use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::names::{AGENT_PORT, CLAIM_TEMPLATE, CLUSTER_LABEL, PASSWORD_VOLUME};
 use muster_api::protocol::status_report::StatusReport;
-use muster_api::protocol::workload::{CHART_STORAGE, CHART_TEMPLATE, CHART_VERSION};
+use muster_api::protocol::workload::{CHART_CA, CHART_STORAGE, CHART_TEMPLATE, CHART_VERSION};
 use muster_api::values::version::Version;
 use serde_json::Value;
 
@@ -45,6 +45,7 @@ pub(super) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Fo
         is_foreign: set.as_ref().is_some_and(is_foreign),
         set: set.as_ref().map(of_set),
         record: record.transpose()?,
+        replaces_unready: replaces_unready(&client.apiserver_version().await?.minor),
         ..Found::default()
     };
     let seats = (0..MAX_SIZE.cast_unsigned()).map(async |seat| {
@@ -67,6 +68,11 @@ pub(super) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Fo
         }
     }
     Ok(found)
+}
+
+/// Whether the feature gate `MaxUnavailableStatefulSet` is on by default. Some providers append a `+` to the minor version.
+fn replaces_unready(minor: &str) -> bool {
+    minor.trim_end_matches('+').parse().is_ok_and(|minor: u32| minor >= 37)
 }
 
 async fn get<K: Resource<DynamicType = ()>>(client: &Client, name: &str) -> kube::Result<Option<DynamicObject>> {
@@ -94,6 +100,7 @@ pub(super) fn of_set(set: &DynamicObject) -> FoundSet {
         replicas: replicas.unwrap_or(1),
         is_operated: set.owner_references().iter().any(is_etcd_cluster),
         is_edited: (is_on_delete && !stays_on_delete) || is_edited(set),
+        has_own_ca: set.annotations().contains_key(CHART_CA),
         partition,
         uid: set.uid().unwrap_or_default(),
         release: set.annotations().get(RELEASE_NAME).cloned(),

@@ -47,6 +47,12 @@ impl<'a> Votes<'a> {
         serving > self.down && 2 * serving > kept.min(self.all)
     }
 
+    /// Whether stopping these seats together keeps the quorum, or costs no more than in a healthy cluster.
+    pub(super) fn survive_without(&self, seats: &[u32]) -> bool {
+        let stopping = count(seats.iter().filter(|seat| self.found.serves(**seat)));
+        stopping == 0 || self.all < 3 || 2 * (self.all - self.down).saturating_sub(stopping) > self.all
+    }
+
     /// Whether replacing a pod keeps the quorum, or costs no more than in a healthy cluster. Kubernetes first waits until the
     /// higher of the `kept` seats are ready, but ignores the lower ones.
     pub(super) fn survive_restart(&self, seat: u32, kept: u32) -> bool {

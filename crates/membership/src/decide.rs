@@ -3,10 +3,10 @@
 use muster_reasons::Reason;
 
 use crate::recovery::rollback;
-use crate::running::{self, defragmentation, leave, refused_removals, replacement};
+use crate::running::{self, leave, planned_restart, refused_removals, replacement};
 use crate::starting::{self, bootstrap_claim, failed_starts};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONNECT};
-use crate::types::{Action, Decision, Defragmentation, Draft, Launcher, Memory, Need, Observed, Phase, Time};
+use crate::types::{Action, Decision, Draft, Launcher, Memory, Need, Observed, Phase, PlannedRestart, Time};
 use crate::{backoff, other_data};
 
 /// Decides what this seat's agent does next.
@@ -63,7 +63,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
             }
         }
     };
-    defragmentation::report(&mut draft, observed);
+    planned_restart::report(&mut draft, observed);
     rollback::beside(&mut draft, observed, &mut memory, now);
     replacement::forget_if_unchecked(&draft, &mut memory);
     failed_starts::report(&mut draft, observed, now);
@@ -71,15 +71,15 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     backoff::pace(&mut draft, observed, &mut memory, now);
     refused_removals::replace_leader(&mut draft, observed, &mut memory, now);
     leave::forget_ended_drain(&draft, &mut memory);
-    defragmentation::forget_interrupted_turn(&draft, observed, &mut memory);
+    planned_restart::forget_interrupted_turn(&draft, observed, &mut memory);
     other_data::beside(&mut draft, observed, &mut memory, now);
     draft.decision(memory, now)
 }
 
-/// Starts or stops the hook's timer. A turn belongs to the hook or to the defragmentation that sought it, and ends with that.
+/// Starts or stops the hook's timer. A turn belongs to the hook or to the planned restart that sought it, and ends with that.
 fn note_hook(observed: &Observed, memory: &mut Memory, now: Time) {
     let hook_changed = observed.hook_waits != memory.hook_since.is_some();
-    let seeks_turn = observed.hook_waits || observed.defragmentation == Some(Defragmentation::Requested);
+    let seeks_turn = observed.hook_waits || observed.restart.is_some_and(PlannedRestart::is_requested);
     if hook_changed {
         memory.hook_since = observed.hook_waits.then_some(now);
     }

@@ -274,7 +274,7 @@ fn no_other_operation(observed: &Observed, list: &MemberList, now: Time) -> Resu
         "the ordered replacement"
     } else if other_seats(observed, now).any(downgrades) {
         "the etcd downgrade"
-    } else if observed.defragmentation.is_some_and(|stage| stage.is_under_way()) {
+    } else if observed.restart.is_some_and(|restart| restart.is_under_way()) {
         "its defragmentation"
     } else {
         return Ok(());

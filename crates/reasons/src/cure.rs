@@ -122,8 +122,12 @@ pub enum Cure {
         replicas: u32,
         /// The pods that are down, and get the template first.
         first: Vec<u32>,
+        /// The pods that serve but are not ready. They follow one at a time.
+        in_turn: Vec<u32>,
         /// The pods that a scale-down must remove first.
         leaving: Vec<u32>,
+        /// Whether an earlier rollout is stuck, whose setting the change may be meant to remove.
+        undoes: bool,
     },
     /// Make the other changes with this many replicas, and change their number afterwards.
     ScaleLater(u32),
@@ -201,6 +205,8 @@ impl VolumeChanges {
 pub enum Step {
     /// Apply the wanted settings.
     Apply,
+    /// Check that this has removed a faulty setting, and otherwise leave the cure for another way.
+    CheckUndone,
     /// Let Kubernetes replace the outdated pods from this ordinal upward.
     Partition(u32),
     /// Let deleted pods, and no others, get the new template. Below a partition they would get the old one.
@@ -269,7 +275,7 @@ impl Cure {
                 format!("start a new cluster from this data with {setting}{also}")
             }
             Self::KeepPassword(secret) => format!("keep that Secret, with auth.rbac.create=true and auth.rbac.existingSecret={secret}"),
-            Self::PauseRollout { first, .. } if first.is_empty() => "pause the rollout until the scale-down is done".into(),
+            Self::PauseRollout { first, in_turn, .. } if first.is_empty() && in_turn.is_empty() => "pause the rollout until the scale-down is done".into(),
             Self::PauseRollout { .. } => "if this change is the repair, give it to the failing pods first".into(),
             Self::ScaleLater(replicas) => {
                 let size = installer.choose("spec.size", "replicaCount", "replicas");
@@ -300,19 +306,25 @@ impl Cure {
             Self::PauseRollout {
                 replicas,
                 first,
+                in_turn,
                 leaving,
+                undoes,
             } => {
-                // The upgrade from a chart before 0.6.0 would revert OnDelete, but leaves a partition alone.
                 let mut steps = vec![Step::Partition(*replicas), Step::Apply];
+                if *undoes {
+                    steps.push(Step::CheckUndone);
+                }
                 if !leaving.is_empty() {
                     steps.push(Step::AwaitGone(leaving.clone()));
                 }
-                if !first.is_empty() {
-                    steps.extend([
-                        Step::OnDelete,
-                        Step::DeletePods(first.clone()),
-                        Step::AwaitReady(first.clone()),
-                    ]);
+                let mut groups = vec![first.clone()];
+                groups.extend(in_turn.iter().map(|seat| vec![*seat]));
+                groups.retain(|group| !group.is_empty());
+                if !groups.is_empty() {
+                    steps.push(Step::OnDelete);
+                }
+                for group in groups {
+                    steps.extend([Step::DeletePods(group.clone()), Step::AwaitReady(group)]);
                 }
                 steps.push(Step::Partition(0));
                 steps
@@ -337,29 +349,40 @@ impl Cure {
     /// The words and the steps, as a clause. Consecutive commands are joined, so that a shell stops at the first failure.
     #[must_use]
     pub fn message(&self, site: Site<'_>) -> String {
-        let commands: Vec<_> = self
-            .steps(site.installer)
-            .iter()
-            .map(|step| step.command(site))
-            .collect();
-        let apply = site.installer.choose(
-            "apply the EtcdCluster",
-            "run Helm with the change and without --wait",
-            "apply the changed manifest",
-        );
-        let phrase = |group: &[Option<String>]| match group.iter().cloned().collect::<Option<Vec<_>>>() {
-            Some(commands) => format!("run `{}`", commands.join(" && ")),
-            None => apply.to_owned(),
-        };
-        let phrases: Vec<_> = commands
-            .chunk_by(|a, b| a.is_some() && b.is_some())
-            .map(phrase)
-            .collect();
+        let steps = self.steps(site.installer);
+        let are_commands = |one: &Step, next: &Step| one.command(site).is_some() && next.command(site).is_some();
+        let phrases: Vec<_> = steps.chunk_by(are_commands).map(|group| phrase(group, site)).collect();
         if phrases.is_empty() {
             self.words(site.installer)
         } else {
             format!("{}: {}", self.words(site.installer), phrases.join(", then "))
         }
+    }
+}
+
+/// A step that needs the user's judgment, or consecutive commands, as a clause.
+fn phrase(steps: &[Step], site: Site<'_>) -> String {
+    let Site { namespace, name, .. } = site;
+    let commands = |steps: &[Step]| {
+        let commands: Vec<_> = steps.iter().filter_map(|step| step.command(site)).collect();
+        commands.join(" && ")
+    };
+    match steps {
+        [Step::Apply] => site
+            .installer
+            .choose(
+                "apply the EtcdCluster",
+                "run Helm with the change and without --wait",
+                "apply the changed manifest",
+            )
+            .into(),
+        [Step::CheckUndone] => format!(
+            "check with `kubectl get statefulset {name} --output yaml -n {namespace}` that the faulty setting has gone (client-side apply \
+             can keep it, and the remaining commands would then cost the quorum: in their place, wait until no pod is terminating, \
+             run `{}`, and upgrade with the former values)",
+            commands(&[Step::OrphanPods])
+        ),
+        _ => format!("run `{}`", commands(steps)),
     }
 }
 
@@ -376,7 +399,7 @@ impl Step {
             format!(r#"patch statefulset {name} -p '{{"spec":{{"updateStrategy":{value}}}}}'"#)
         };
         let arguments = match self {
-            Self::Apply => return None,
+            Self::Apply | Self::CheckUndone => return None,
             // A leftover field would keep an operator before 0.6.0 from switching to OnDelete after a handover.
             Self::Partition(0) => strategy("RollingUpdate", "null"),
             Self::Partition(from) => strategy("RollingUpdate", &format!(r#"{{"partition":{from}}}"#)),

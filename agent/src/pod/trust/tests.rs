@@ -69,6 +69,10 @@ impl Pod {
         find_unusable(&self.certificates, Some(self.dir.path()), NOW)
     }
 
+    fn needs_restart(&self) -> bool {
+        has_renewed_ca(&self.certificates, self.dir.path(), NOW)
+    }
+
     fn cause(&self) -> Option<Cause> {
         self.unusable().map(|unusable| unusable.cause)
     }
@@ -114,7 +118,51 @@ fn a_ca_that_keeps_its_key_works_until_the_copy_that_etcd_has_loaded_expires() {
         let pod = Pod::started(&loaded, &loaded.pem());
         pod.issue_all(&renewed, &renewed.pem());
         assert_eq!(pod.cause(), cause);
+        assert_eq!(
+            pod.needs_restart(),
+            cause.is_none(),
+            "after the expiry, the others would refuse a restarted member"
+        );
     }
+}
+
+#[test]
+fn only_a_longer_life_of_the_same_cas_is_worth_a_restart() {
+    let key = KeyPair::generate().unwrap().serialize_pem();
+    let until =
+        |year| CertifiedIssuer::self_signed(ca_params("company", year), KeyPair::from_pem(&key).unwrap()).unwrap();
+    let (loaded, other) = (until(2035), ca().pem());
+    for (what, before, mounted, expected) in [
+        ("unchanged", loaded.pem(), loaded.pem(), false),
+        ("renewed", loaded.pem(), until(2040).pem(), true),
+        ("both copies", loaded.pem(), until(2040).pem() + &loaded.pem(), true),
+        ("shortened", loaded.pem(), until(2031).pem(), false),
+        ("a new key", loaded.pem(), other.clone(), false),
+        ("a further CA", loaded.pem(), loaded.pem() + &other, false),
+        (
+            "renewed, but another CA is dropped",
+            loaded.pem() + &other,
+            until(2040).pem(),
+            false,
+        ),
+    ] {
+        let pod = Pod::started(&loaded, &before);
+        pod.issue_all(&loaded, &mounted);
+        assert_eq!(pod.needs_restart(), expected, "{what}");
+    }
+}
+
+#[test]
+fn the_server_certificate_may_move_to_a_ca_that_only_the_agents_trust() {
+    let (old, new) = (ca(), ca());
+    let pod = Pod::started(&old, &old.pem());
+    pod.mount(
+        Certificate::Agent,
+        &leaf(Certificate::Agent, &old, 2040),
+        &(old.pem() + &new.pem()),
+    );
+    pod.mount(Certificate::Server, &leaf(Certificate::Server, &new, 2040), &old.pem());
+    assert_eq!(pod.cause(), None);
 }
 
 #[test]

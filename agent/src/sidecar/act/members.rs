@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use futures::future::try_join_all;
 use muster_api::HexId;
-use muster_membership::{ClusterId, Defragmentation, Identity, MemberId, Reading};
+use muster_membership::{ClusterId, Identity, MemberId, Reading, RestartStage};
 use tokio::time::timeout;
 
 use super::Executor;
@@ -151,8 +151,8 @@ impl Executor {
         self.ctx.requests.cancel_statuses();
         let moved = self.transfer(member, &url, Identity { member: to, cluster }).await;
         if moved.is_err() {
-            // Each attempt can block all writes for an election timeout, which a defragmentation is not worth.
-            self.ctx.advance_defragmentation(Some(Defragmentation::Requested), None);
+            // Each attempt can block all writes for an election timeout, which a planned restart is not worth.
+            self.ctx.advance_restart(RestartStage::Requested, None);
         }
         record_outcome(member, moved)
     }

@@ -121,6 +121,16 @@ impl Executor {
         }
     }
 
+    /// Keeps the pod ready while its data is in it and a rollout could delete it for being unready.
+    pub(crate) fn protect_ephemeral_data(&self) {
+        let settings = self.ctx.workload.settings();
+        let keep = settings.awaits_rollout && settings.size_limit.is_some();
+        // An agent that has not read the StatefulSet leaves an earlier agent's order in force.
+        if settings.replicas.is_some() && self.ctx.launcher.state().keeps_ready != Some(keep) {
+            _ = self.ctx.launcher.send_keep_ready(keep);
+        }
+    }
+
     async fn act(
         &mut self,
         member: &mut LocalMember,

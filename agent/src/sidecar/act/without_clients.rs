@@ -1,9 +1,9 @@
-//! Restarts etcd with its client ports closed to other pods, for a long defragmentation.
+//! Restarts etcd with its client ports closed to other pods, for a planned restart.
 
 use std::net::SocketAddr;
 
 use muster_api::protocol::names::CLIENT_PORT;
-use muster_membership::Defragmentation::{Requested, Restarting, Running};
+use muster_membership::RestartStage::{Requested, Restarting, Running};
 
 use super::Executor;
 use crate::socket::protocol::{StartOrder, StopManner};
@@ -15,7 +15,7 @@ impl Executor {
         let LauncherPhase::Running { plan, .. } = self.ctx.launcher.state().phase else {
             anyhow::bail!("etcd is not running");
         };
-        if self.ctx.advance_defragmentation(Some(Requested), Some(Restarting)) {
+        if self.ctx.advance_restart(Requested, Some(Restarting)) {
             self.ctx.launcher.send_restart(plan, StopManner::AfterRequests)?;
         }
         Ok(())
@@ -23,7 +23,7 @@ impl Executor {
 
     /// Closes the client ports, if this is the start that follows such a stop.
     pub(super) fn close_ports_if_due(&self, order: &mut StartOrder) {
-        if !self.ctx.advance_defragmentation(Some(Restarting), Some(Running)) {
+        if !self.ctx.advance_restart(Restarting, Some(Running)) {
             return;
         }
         order.args.push("--socket-reuse-port".into());

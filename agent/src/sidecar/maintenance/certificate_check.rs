@@ -1,19 +1,26 @@
-//! Notices a mounted certificate that [does not verify](crate::pod::trust), for the seat's status.
+//! Notices a mounted certificate that [does not verify](crate::pod::trust), and makes etcd load a CA that was renewed with its key.
 //!
-//! It restarts nothing and fails no probe, because all members would do so at once, and the open connections still work.
+//! A certificate that does not verify is only reported. It restarts nothing and fails no probe, because all members would do so at
+//! once, and the open connections still work.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use muster_api::reasons::cure::{Cure, Site};
-use muster_membership::{Launcher, Time};
+use muster_api::reasons::cure::{Cure, Installer, Site};
+use muster_membership::{Launcher, RestartPurpose, Time};
+use tokio::sync::watch;
 
-use crate::pod::trust::{Cause, Unusable, find_unusable};
+use super::planned_restart;
+use super::task::Task;
+use crate::net::backoff::Backoff;
+use crate::pod::trust::{Cause, Unusable, find_unusable, has_renewed_ca};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
 /// The interval between checks. A fault counts at the second, because the Secrets and their files do not all change at one moment.
 const INTERVAL: Duration = Duration::from_secs(10);
+/// The longest pause between two requests for a restart. While one waits, the agent reads the API server every second.
+const LONGEST_PAUSE: Duration = Duration::from_secs(300);
 
 /// The last two checks.
 #[derive(Debug)]
@@ -23,6 +30,10 @@ pub(super) struct CertificateCheck {
     last: Option<Unusable>,
     /// The last fault that two checks in a row have found, until one finds none.
     confirmed: Option<Unusable>,
+    /// Whether the last check found a renewed CA.
+    was_renewed: bool,
+    /// Its input says whether two checks in a row have.
+    reload: Task<bool>,
 }
 
 impl CertificateCheck {
@@ -32,6 +43,8 @@ impl CertificateCheck {
             checked_at: None,
             last: None,
             confirmed: None,
+            was_renewed: false,
+            reload: Task::spawn(|is_due| reload(ctx.clone(), is_due)),
         }
     }
 
@@ -47,6 +60,11 @@ impl CertificateCheck {
         if found.is_none() || found == self.last {
             self.confirmed.clone_from(&found);
         }
+        // The operator rotates CAs with rollouts of its own.
+        let is_operated = self.ctx.workload.settings().installer == Installer::Operator;
+        let is_renewed = !is_operated && needs_restart(&self.ctx) && run_dir.is_some();
+        self.reload.set(is_renewed && self.was_renewed);
+        self.was_renewed = is_renewed;
         self.last = found;
         self.checked_at = Some(view.now);
     }
@@ -68,5 +86,30 @@ impl CertificateCheck {
             name: &self.ctx.config.cluster,
         };
         Some(format!("{unusable}; {}", cure.message(site)))
+    }
+}
+
+/// Whether a restart would prolong etcd's trust. If a certificate does not verify, the others would refuse the restarted member.
+fn needs_restart(ctx: &Context) -> bool {
+    let certificates = &ctx.config.certificates;
+    let run_dir = ctx.config.run_dir();
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    has_renewed_ca(certificates, run_dir, now) && find_unusable(certificates, Some(run_dir), now).is_none()
+}
+
+/// Asks for a restart in turn for as long as one is due.
+async fn reload(ctx: Arc<Context>, mut is_due: watch::Receiver<bool>) {
+    let mut backoff = Backoff::with_jitter(INTERVAL, LONGEST_PAUSE);
+    while is_due.wait_for(|is_due| *is_due).await.is_ok() {
+        if needs_restart(&ctx) {
+            match planned_restart::restart(&ctx, RestartPurpose::RenewedCa, async { Ok(()) }).await {
+                Ok(()) => {
+                    tracing::info!("etcd has loaded the renewed CA certificate");
+                    backoff.reset();
+                }
+                Err(error) => tracing::warn!("etcd has yet to load the renewed CA certificate: {error:#}"),
+            }
+        }
+        tokio::time::sleep(backoff.pause()).await;
     }
 }

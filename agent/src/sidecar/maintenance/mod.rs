@@ -14,6 +14,7 @@ mod former_alarms;
 mod hash_check;
 mod next_password;
 mod password;
+mod planned_restart;
 mod reach;
 mod slow_disk;
 mod space;

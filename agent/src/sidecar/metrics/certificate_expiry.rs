@@ -1,6 +1,7 @@
 //! Exports the validity period of the certificates in the pod, whoever issued them.
 
 use std::fmt;
+use std::path::{Path, PathBuf};
 
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
@@ -8,14 +9,26 @@ use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::metrics::{MetricType, TypedMetric};
 
 use crate::pod::certificates::{Certificates, Validity};
+use crate::pod::trust::{LOADED, loaded_file};
 
 /// A collector that reads the files at each scrape, because the kubelet may replace them at any time.
 #[derive(Debug)]
-pub(super) struct CertificateExpiry(pub(super) Certificates);
+pub(super) struct CertificateExpiry {
+    mounted: Certificates,
+    /// The files with the CAs that etcd has loaded.
+    loaded: [PathBuf; 2],
+}
+
+impl CertificateExpiry {
+    pub(super) fn new(mounted: Certificates, run_dir: &Path) -> Self {
+        let loaded = LOADED.map(|certificate| run_dir.join(loaded_file(certificate)));
+        Self { mounted, loaded }
+    }
+}
 
 impl Collector for CertificateExpiry {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-        let validities = self.0.validities();
+        let validities = self.mounted.validities(&self.loaded);
         if validities.is_empty() {
             return Ok(());
         }
@@ -54,16 +67,16 @@ mod tests {
 
     use super::*;
 
-    fn text(certificates: Certificates) -> String {
+    fn text(certificates: Certificates, run_dir: &Path) -> String {
         let mut registry = Registry::with_prefix("muster_agent");
-        registry.register_collector(Box::new(CertificateExpiry(certificates)));
+        registry.register_collector(Box::new(CertificateExpiry::new(certificates, run_dir)));
         let mut text = String::new();
         encode(&mut text, &registry).unwrap();
         text
     }
 
     #[test]
-    fn the_validity_of_each_mounted_certificate_is_exported() {
+    fn the_validity_of_each_certificate_is_exported_and_that_of_the_ca_that_etcd_has_loaded() {
         let dir = tempfile::tempdir().unwrap();
         let certificates = Certificates::of_folder("db.ns.svc", dir.path());
         let write = |certificate: Certificate, file: &str, years: &[i32]| {
@@ -79,7 +92,10 @@ mod tests {
         };
         write(Certificate::Server, "tls.crt", &[2030, 2028]);
         write(Certificate::Server, "ca.crt", &[2028, 2040]);
-        let text = text(certificates);
+        let loaded = dir.path().join(loaded_file(Certificate::Peer));
+        std::fs::copy(certificates.path(Certificate::Server, "ca.crt"), loaded).unwrap();
+        write(Certificate::Server, "ca.crt", &[2050]);
+        let text = text(certificates, dir.path());
         let lines: Vec<_> = text.lines().filter(|line| !line.starts_with('#')).collect();
         let expected = [
             ("end", "server", 1_893_456_000_i64),
@@ -95,6 +111,6 @@ mod tests {
 
     #[test]
     fn a_cluster_without_tls_has_no_such_metric() {
-        assert_eq!(text(Certificates::default()), "# EOF\n");
+        assert_eq!(text(Certificates::default(), Path::new("")), "# EOF\n");
     }
 }

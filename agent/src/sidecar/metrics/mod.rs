@@ -150,7 +150,10 @@ impl AgentMetrics {
             Info::new([("version", env!("CARGO_PKG_VERSION"))]),
         );
         metrics.register_membership(&mut registry);
-        registry.register_collector(Box::new(CertificateExpiry(config.certificates.clone())));
+        registry.register_collector(Box::new(CertificateExpiry::new(
+            config.certificates.clone(),
+            config.run_dir(),
+        )));
         registry.register_collector(Box::new(VolumeUsage(config.volume.clone().into())));
         (metrics, registry)
     }

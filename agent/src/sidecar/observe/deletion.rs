@@ -8,7 +8,7 @@ use futures::future::join_all;
 use k8s_openapi::jiff::Timestamp;
 use muster_http::StatusCode;
 use muster_membership::timing::{FRESHNESS, REST_INTERVAL, TIME_TO_STOP};
-use muster_membership::{Absence, Defragmentation, Deletion, Launcher, Seat, Stop, Time, Turn, Wanted, Workload};
+use muster_membership::{Absence, Deletion, Launcher, PlannedRestart, Seat, Stop, Time, Turn, Wanted, Workload};
 use tokio::time::timeout;
 
 use super::peers::ask_agent;
@@ -54,7 +54,7 @@ impl Observer {
     /// Reads the links of the local etcd, and of each other that may remain.
     pub(super) async fn observe_links(&self, member: &mut LocalMember) {
         let observed = &member.observed;
-        let seeks_turn = observed.deletion.is_some() || observed.defragmentation == Some(Defragmentation::Requested);
+        let seeks_turn = observed.deletion.is_some() || observed.restart.is_some_and(PlannedRestart::is_requested);
         let (true, Some((_, addresses))) = (seeks_turn, &member.addresses) else {
             return;
         };
@@ -89,7 +89,7 @@ impl Observer {
 /// The wanted seats, if the core may have a turn to decide.
 fn seeks_turn(member: &LocalMember, ctx: &Context) -> Option<Wanted> {
     let observed = &member.observed;
-    // A turn from before the hook was a defragmentation's.
+    // A turn from before the hook was a planned restart's.
     let is_decided = member.memory.hook_since.is_some() && member.memory.turn.and_then(Turn::decided_at).is_some();
     let wanted = match observed.hint {
         Some(Workload::Wants(wanted)) => wanted,

@@ -69,7 +69,7 @@ impl Renewals {
         let is_same = wait.is_none() || wait.as_ref() == self.wait.as_ref().map(|(known, _)| known);
         // A turn and an order have timers that depend on real reads.
         let has_order = observed.order_hinted || observed.rollback_hinted;
-        let seeks_turn = observed.hook_waits || observed.defragmentation.is_some();
+        let seeks_turn = observed.hook_waits || observed.restart.is_some();
         if decision.actions.is_empty() && is_same && !has_order && !seeks_turn {
             return true;
         }

@@ -119,7 +119,7 @@ impl Observer {
         self.observe_volume(member);
         member.hooks.retain(|hook| !hook.is_gone());
         member.observed.hook_waits = !member.hooks.is_empty();
-        member.observed.defragmentation = *self.ctx.defragmentation.borrow();
+        member.observed.restart = *self.ctx.restart.borrow();
         self.observe_launcher(member);
         self.observe_late_entries(member);
         // Two changes between polls can cancel out, so comparing values is not enough.
@@ -139,6 +139,7 @@ impl Observer {
             // Adopt as soon as the birth record is known, or the core would refuse the volume in the meantime.
             self.observe_volume(member);
         }
+        member.observed.awaits_rollout = self.ctx.workload.settings().awaits_rollout;
         member.observed.retires = self.ctx.workload.settings().retires;
         member.observed.order_hinted = self.ctx.workload.settings().has_order;
         member.observed.rollback_hinted = self.ctx.workload.settings().has_rollback;

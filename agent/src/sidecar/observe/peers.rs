@@ -29,9 +29,6 @@ use crate::sidecar::member::voters::settled_since;
 /// How much longer to wait for etcd once its agent has reported that it is starting as a learner.
 const STARTING_TIMEOUT: Duration = Duration::from_millis(10);
 
-/// The start of a message that repeats another seat's problem with its certificates.
-const CANNOT_CONNECT: &str = "this member has no leader, and cannot connect to";
-
 /// Another seat, including what the core does not need to know.
 #[derive(Debug, Default)]
 pub(super) struct OtherSeat {
@@ -202,8 +199,9 @@ impl Observer {
 
 /// Another seat's own problem with its certificates. One that it only repeats does not count, or two seats would keep it alive.
 fn certificate_problem(report: &StatusReport) -> Option<String> {
-    let is_own = report.reason == Reason::CertificateUnusable.name() && !report.why.starts_with(CANNOT_CONNECT);
-    is_own.then(|| format!("{CANNOT_CONNECT} {}, where {}", report.pod, report.why))
+    let StatusReport { pod, why, .. } = report;
+    let repeated = || format!("this member has no leader, and cannot connect to {pod}, where {why}");
+    report.certificate_is_unusable.then(repeated)
 }
 
 /// The revisions that another seat reports. Agents of earlier releases do not report their member's, so etcd's own

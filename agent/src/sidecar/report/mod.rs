@@ -20,7 +20,7 @@ use muster_api::values::version::MinorVersion;
 use muster_membership::Action;
 use muster_membership::sickness::Finding;
 use muster_membership::{
-    ClusterId, Decision, Defragmentation, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase,
+    ClusterId, Decision, EtcdStatus, Freshness, Identity, Launcher, MemberList, Observed, Phase, PlannedRestart,
     Reason, Time, Turn, Workload, timing,
 };
 use tokio::sync::watch;
@@ -248,10 +248,7 @@ impl Reporter {
     fn status_report(&self, member: &LocalMember, facts: &Facts<'_>) -> StatusReport {
         let disk = &member.observed.disk;
         let offers_own_data = member.observed.offers_own_data(self.ctx.now());
-        let defragments = member
-            .observed
-            .defragmentation
-            .is_some_and(Defragmentation::is_under_way);
+        let restarts = member.observed.restart.is_some_and(PlannedRestart::is_under_way);
         let has_turn = member.memory.turn.is_some() || member.memory.repair_turn.is_some();
         StatusReport {
             cluster: self.ctx.config.cluster.clone(),
@@ -279,10 +276,10 @@ impl Reporter {
                 Some(Workload::Wants(wanted)) => Some(wanted.0),
                 _ => None,
             },
-            terminating: member.observed.container_ends || has_turn || defragments,
+            terminating: member.observed.container_ends || has_turn || restarts,
             unverified: facts.maintenance.data_check.is_unverified(),
             outvoted: member.observed.outvoted().is_some(),
-            busy: defragments || matches!(self.sickness.borrow().finding, Some(Finding::Busy(_))),
+            busy: restarts || matches!(self.sickness.borrow().finding, Some(Finding::Busy(_))),
             awaits_turn: member.memory.turn == Some(Turn::Awaited),
             version: member.release.version.clone(),
             log_version: log_version(member).map(str::to_owned),
@@ -301,6 +298,7 @@ impl Reporter {
             learner_places: facts.learner_slots,
             // If etcd does not respond, the last known value may be stale.
             beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
+            certificate_is_unusable: facts.maintenance.certificate_problem().is_some(),
             derives_token_key: true,
             locked_out: Some(facts.maintenance.password_problem() == Some(PasswordProblem::Rejected)),
             downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),

@@ -23,6 +23,8 @@ struct Story {
     size: u32,
     ephemeral: bool,
     room: u32,
+    /// Whether this is Kubernetes 1.37 or later.
+    replaces_unready: bool,
     wrong: Values,
     moment: Moment,
     /// Whether the check's advice is followed for the wrong values too.
@@ -99,11 +101,11 @@ fn mistakes(size: u32, ephemeral: bool) -> Vec<(Values, u32)> {
 impl Story {
     /// The world after the mistake, which the check may have refused.
     fn begin(self) -> World {
-        let install = |values| World::install(values, self.room);
+        let install = |values| World::install(values, self.room, self.replaces_unready);
         let mut world = install(good(self.size, self.ephemeral));
         match self.moment {
             Moment::Creation => return install(self.wrong),
-            Moment::AfterFailure(seat) => world.sick = Some(seat),
+            Moment::AfterFailure(seat) => world.fall_sick(seat),
             _ => {}
         }
         if self.insists {
@@ -112,7 +114,7 @@ impl Story {
             _ = world.helm(self.wrong);
         }
         if let Moment::BeforeFailure(seat) = self.moment {
-            world.sick = Some(seat);
+            world.fall_sick(seat);
         }
         world
     }
@@ -120,6 +122,7 @@ impl Story {
     fn play(self) -> Result<(), String> {
         let mut world = self.begin();
         let mut right = good(self.size, self.ephemeral);
+        world.recover_if_needed(right);
         if self.ephemeral && self.size < 3 && world.voters() > 0 {
             // So few ephemeral members take no rollout, and more do not go down to them. Nothing may be lost by trying.
             _ = world.insist(right);
@@ -148,6 +151,15 @@ impl Story {
 
 #[test]
 fn every_mistake_can_be_taken_back() {
+    search(false);
+}
+
+#[test]
+fn every_mistake_can_be_taken_back_if_a_rollout_deletes_unready_pods() {
+    search(true);
+}
+
+fn search(replaces_unready: bool) {
     let mut stories = Vec::new();
     for (size, ephemeral) in (1..=5).flat_map(|size| [(size, false), (size, true)]) {
         let failures = (0..size).flat_map(|seat| [Moment::AfterFailure(seat), Moment::BeforeFailure(seat)]);
@@ -156,6 +168,7 @@ fn every_mistake_can_be_taken_back() {
                 stories.extend([(false, false), (true, false), (false, true), (true, true)].map(
                     |(is_changed, insists)| Story {
                         insists,
+                        replaces_unready,
                         size,
                         ephemeral,
                         room,
@@ -183,7 +196,7 @@ fn every_change_of_the_pvc_template_ends_as_the_values_say_also_beside_another_c
     for (from, to) in [(1, 1), (1, 3), (2, 2), (3, 3), (3, 5), (5, 3), (3, 1)] {
         for claim in OTHER_CLAIMS {
             for is_changed in [false, true] {
-                let mut world = World::install(good(from, false), 9);
+                let mut world = World::install(good(from, false), 9, false);
                 let template = Template {
                     is_changed,
                     ..Template::default()
@@ -206,14 +219,14 @@ fn every_change_of_the_pvc_template_ends_as_the_values_say_also_beside_another_c
 #[test]
 fn persistence_is_not_switched_in_a_running_cluster() {
     for (size, ephemeral) in [(1, false), (1, true), (3, false), (3, true)] {
-        let mut world = World::install(good(size, ephemeral), 9);
+        let mut world = World::install(good(size, ephemeral), 9, false);
         let refusal = world.insist(good(size, !ephemeral)).unwrap_err();
         assert!(
             refusal.contains("restore a snapshot") && world.runs(good(size, ephemeral)),
             "{refusal}"
         );
     }
-    let mut world = World::install(good(3, true), 9);
+    let mut world = World::install(good(3, true), 9, false);
     world.follow(&Step::OrphanPods, good(3, true)).unwrap();
     assert!(world.helm(good(3, false)).is_err());
 }

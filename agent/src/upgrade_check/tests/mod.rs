@@ -62,6 +62,7 @@ fn healthy(replicas: u32) -> Case {
             }),
             is_foreign: false,
             lockout: None,
+            replaces_unready: false,
             bound_pvcs: Default::default(),
             record: Some(BirthRecord::formed("", HexId(7)).with_peer_service(&names())),
             pods: (0..replicas).map(|seat| (seat, pod(seat))).collect(),
@@ -74,6 +75,7 @@ fn healthy(replicas: u32) -> Case {
             pvc_spec: None,
             ephemeral: false,
             tls: false,
+            own_ca: false,
             password: false,
             etcd_version: "3.6.16".parse().unwrap(),
             upstream: true,
@@ -461,4 +463,26 @@ fn a_leftover_partition_does_not_swallow_a_change() {
 #[test]
 fn a_lone_ephemeral_member_is_scaled_before_it_is_changed() {
     healthy(1).ephemeral().to(3).rolling().expect_refusal("ScaleFirst(3)");
+}
+
+#[test]
+fn a_running_cluster_neither_gets_nor_loses_the_charts_own_ca() {
+    let case = |had, has| {
+        healthy(3).with(|found, change| (found.set.as_mut().unwrap().has_own_ca, change.own_ca) = (had, has))
+    };
+    case(true, true).passes();
+    case(false, true).expect_refusal("another CA");
+    case(true, false).expect_refusal("another CA");
+}
+
+#[test]
+fn the_cure_for_a_stuck_rollout_checks_that_its_setting_has_gone() {
+    healthy(3).down(0).rolling().expect_refusal("undoes: false");
+    healthy(3)
+        .replaced(2)
+        .down(2)
+        .down(0)
+        .with(|found, _| found.pods.get_mut(&0).unwrap().facts.terminating = true)
+        .rolling()
+        .expect_refusal("undoes: true");
 }

@@ -85,6 +85,8 @@ pub(super) struct World {
     ephemeral: bool,
     /// The number of pods that find a node.
     room: u32,
+    /// Whether this is Kubernetes 1.37 or later.
+    replaces_unready: bool,
     /// The seat that crashes at its memory limit.
     pub(super) sick: Option<u32>,
     /// The first step that cost the quorum or data.
@@ -93,16 +95,41 @@ pub(super) struct World {
     pods: BTreeMap<u32, Template>,
     pvcs: BTreeMap<u32, Claim>,
     voters: BTreeSet<u32>,
+    /// The voters whose data has ended with their pods.
+    emptied: BTreeSet<u32>,
+    /// The pods that their agents keep ready.
+    kept_ready: BTreeSet<u32>,
 }
 
 impl World {
-    pub(super) fn install(values: Values, room: u32) -> Self {
+    pub(super) fn install(values: Values, room: u32, replaces_unready: bool) -> Self {
         let mut world = Self {
             room,
+            replaces_unready,
             ..Self::default()
         };
         world.apply(values);
         world
+    }
+
+    pub(super) fn fall_sick(&mut self, seat: u32) {
+        self.sick = Some(seat);
+        self.settle();
+    }
+
+    /// Follows the guide if too few copies are left for a quorum: a rollback without the check, and a recovery.
+    pub(super) fn recover_if_needed(&mut self, values: Values) {
+        let survivors: Vec<_> = self.voters.difference(&self.emptied).copied().collect();
+        if let Some(&survivor) = survivors.first()
+            && 2 * survivors.len() <= self.voters.len()
+        {
+            let template = self.pods[&survivor];
+            self.sick = None;
+            self.apply(Values { template, ..values });
+            self.voters = [survivor].into();
+            self.emptied.clear();
+            self.settle();
+        }
     }
 
     /// `helm upgrade` or `helm rollback`.
@@ -188,6 +215,7 @@ impl World {
         match step {
             Step::Apply => self.helm(values).map_err(|it| format!("refused again: {}", it.cause))?,
             Step::Partition(from) => self.set.as_mut().unwrap().partition = Some(*from),
+            Step::CheckUndone => {}
             Step::OnDelete => self.set.as_mut().unwrap().partition = None,
             Step::OrphanPods => self.set = None,
             Step::DeleteStatefulSet if self.voters.is_empty() => (self.set, self.pods) = (None, BTreeMap::new()),
@@ -241,7 +269,8 @@ impl World {
     }
 
     pub(super) fn has_quorum(&self) -> bool {
-        2 * self.voters.iter().filter(|seat| self.works(**seat)).count() > self.voters.len()
+        let working = self.voters.difference(&self.emptied).filter(|seat| self.works(**seat));
+        2 * working.count() > self.voters.len()
     }
 
     fn apply(&mut self, values: Values) {
@@ -264,18 +293,9 @@ impl World {
             partition,
         }) = self.set
         {
-            let (before, seats) = ((self.pods.clone(), self.voters.clone()), 0..values.replicas);
-            let is_done = |seat: &u32| self.is_ready(*seat) && self.pods[seat] == values.template;
-            let next = seats.clone().rfind(|seat| !is_done(seat));
-            match next {
-                None => self.set.as_mut().unwrap().current = values.template,
-                Some(seat)
-                    if partition.is_some_and(|it| seat >= it) && self.pods.get(&seat) != Some(&values.template) =>
-                {
-                    self.delete(seat)
-                }
-                Some(_) => {}
-            }
+            let before = (self.pods.clone(), self.voters.clone(), self.emptied.clone());
+            let seats = 0..values.replicas;
+            self.roll(values, partition);
             for seat in (values.replicas..9).rev() {
                 let had_quorum = self.has_quorum();
                 self.voters.retain(|it| *it != seat || !had_quorum);
@@ -296,24 +316,69 @@ impl World {
                 if template.fault != Some(Fault::Rejected) {
                     self.pods.entry(seat).or_insert(template);
                 }
+                if self.works(seat) && self.has_quorum() {
+                    self.emptied.remove(&seat);
+                }
                 // etcd adds no member while a voter is down.
                 let may_join = self.voters.iter().all(|it| self.works(*it)) && (seat == 0 || self.has_quorum());
                 if may_join && self.works(seat) {
                     self.voters.insert(seat);
                 }
             }
-            if before == (self.pods.clone(), self.voters.clone()) {
+            if before == (self.pods.clone(), self.voters.clone(), self.emptied.clone()) {
                 return;
             }
         }
     }
 
+    /// One pass of the rolling update. That of Kubernetes 1.37 is in `updateStatefulSetAfterInvariantEstablished`.
+    fn roll(&mut self, values: Values, partition: Option<u32>) {
+        let seats = 0..values.replicas;
+        let is_outdated =
+            |seat: &u32| partition.is_some_and(|first| *seat >= first) && self.pods.get(seat) != Some(&values.template);
+        let outdated: Vec<_> = seats.clone().filter(is_outdated).collect();
+        let stays_ready = |seat: &u32| self.ephemeral && self.is_available(*seat);
+        self.kept_ready = outdated.iter().copied().filter(stays_ready).collect();
+        let is_done = |seat: &u32| self.is_available(*seat) && self.pods[seat] == values.template;
+        let Some(next) = seats.clone().rfind(|seat| !is_done(seat)) else {
+            self.set.as_mut().unwrap().current = values.template;
+            return;
+        };
+        let unready: Vec<_> = seats.filter(|seat| !self.is_available(*seat)).collect();
+        if self.replaces_unready && !unready.is_empty() {
+            for seat in unready.into_iter().filter(|seat| outdated.contains(seat)) {
+                if self.works(seat) {
+                    self.delete(seat)
+                } else {
+                    self.remove_pod(seat)
+                }
+            }
+        } else if outdated.contains(&next) {
+            self.delete(next);
+        }
+    }
+
     fn delete(&mut self, seat: u32) {
         let needs_quorum = (self.has_quorum() && self.voters.len() > 2)
-            || (self.ephemeral && self.is_scheduled(seat) && self.voters.contains(&seat));
-        self.pods.remove(&seat);
+            || (self.ephemeral
+                && self.is_scheduled(seat)
+                && self.voters.contains(&seat)
+                && !self.emptied.contains(&seat));
+        self.remove_pod(seat);
         if needs_quorum && !self.has_quorum() {
             self.harm.get_or_insert(format!("deleting pod {seat}"));
+        }
+    }
+
+    fn remove_pod(&mut self, seat: u32) {
+        self.pods.remove(&seat);
+        self.kept_ready.remove(&seat);
+        self.emptied.retain(|seat| self.voters.contains(seat));
+        if self.ephemeral && self.voters.contains(&seat) {
+            self.emptied.insert(seat);
+            if self.emptied == self.voters {
+                self.harm.get_or_insert(format!("deleting the last copy in pod {seat}"));
+            }
         }
     }
 
@@ -341,8 +406,14 @@ impl World {
         self.fault(seat).is_none() && self.voters.contains(&seat) && self.has_quorum()
     }
 
+    /// Whether Kubernetes takes the pod for ready.
+    fn is_available(&self, seat: u32) -> bool {
+        self.is_ready(seat) || (self.kept_ready.contains(&seat) && self.fault(seat).is_none())
+    }
+
     fn found(&self) -> Found {
         let mut found = healthy(1).found;
+        found.replaces_unready = self.replaces_unready;
         let sound = found.pods[&0].clone();
         found.pods = self
             .pods
@@ -380,8 +451,9 @@ impl World {
         let (template, fault) = (self.pods[&seat], self.fault(seat));
         let votes = self.works(seat) && self.voters.contains(&seat);
         pod.facts.scheduled = self.is_scheduled(seat);
-        pod.facts.ready = votes && self.has_quorum();
-        pod.is_available = self.is_ready(seat);
+        let serves = votes && self.has_quorum();
+        pod.is_available = self.is_available(seat);
+        pod.facts.ready = serves || pod.is_available;
         pod.fails = !self.works(seat) && fault != Some(Fault::Waits);
         pod.is_ephemeral = self.ephemeral;
         pod.revision = Some(template.digest());
@@ -392,7 +464,7 @@ impl World {
         report.member_id = Some(HexId(seat.into()));
         report.settled_voters = self.voters.iter().map(|it| HexId((*it).into())).collect();
         report.phase = if votes { SeatPhase::Voter } else { SeatPhase::Waiting };
-        report.quorum = if pod.facts.ready { Quorum::Ok } else { Quorum::Lost };
+        report.quorum = if serves { Quorum::Ok } else { Quorum::Lost };
         if matches!(fault, Some(Fault::Unschedulable | Fault::NoAgent | Fault::NoPassword)) {
             pod.report = None;
         }

@@ -66,7 +66,7 @@ pub struct StatusReport {
     pub leader: Option<HexId>,
     /// Number of seats that the StatefulSet wants, as read last.
     pub wanted_seats: Option<u32>,
-    /// True if the pod is being deleted, or if its member has the turn to stop for a defragmentation or to set its data aside.
+    /// True if the pod is being deleted, or if its member has the turn to stop for a planned restart or to set its data aside.
     #[serde(default)]
     pub terminating: bool,
     /// True if the terminating member keeps serving until its turn to stop.
@@ -104,6 +104,9 @@ pub struct StatusReport {
     /// True if the cluster's version keeps members of etcd 3.5 out.
     #[serde(default, rename = "beyondEtcd35")]
     pub beyond_3_5: bool,
+    /// True if a certificate of this pod does not verify. A seat that only repeats another's fault has the same reason.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub certificate_is_unusable: bool,
     /// True if the agent can give etcd a token key that depends on the cluster ID.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub derives_token_key: bool,
@@ -337,6 +340,7 @@ mod tests {
             cut_off: false,
             learner_places: 8,
             beyond_3_5: true,
+            certificate_is_unusable: false,
             derives_token_key: false,
             locked_out: None,
             downgrades: false,

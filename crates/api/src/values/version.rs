@@ -158,7 +158,9 @@ impl Version {
             _ => return None,
         };
         let defects = match self {
-            _ if self < learners => "known bugs that affect learners, and let users reach keys beyond their permissions",
+            _ if self < learners => {
+                "known bugs that affect learners, and let users reach keys beyond their permissions"
+            }
             _ if self < permissions => "a known bug that lets users reach keys beyond their permissions",
             _ => return None,
         };
@@ -400,7 +402,10 @@ mod tests {
             );
         }
         for text in ["3.5.31", "3.5.36", "3.6.13", "3.6.17", "3.7.0", "3.7.4"] {
-            assert!(v(text).advisory().is_some_and(|said| said.contains("permissions")), "{text}");
+            assert!(
+                v(text).advisory().is_some_and(|said| said.contains("permissions")),
+                "{text}"
+            );
         }
         for text in ["3.5.37", "3.6.18", "3.7.5", DEFAULT] {
             assert!(v(text).advisory().is_none(), "{text}");

@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 
 use muster_membership::quorum::quorum;
 use muster_membership::{
-    Action, AgentReport, ClusterId, Decision, Defragmentation, Deletion, EtcdStatus, Identity, Launcher, Me, Member,
-    MemberList, Memory, Observed, Peer, Reading, Seat, Stop, Time, Turn, Wanted, Workload, decide,
+    Action, AgentReport, ClusterId, Decision, Deletion, EtcdStatus, Identity, Launcher, Me, Member, MemberList, Memory,
+    Observed, Peer, PlannedRestart, Reading, RestartPurpose, RestartStage, Seat, Stop, Time, Turn, Wanted, Workload,
+    decide,
 };
 
 use crate::exhaustive::{Broken, Fingerprints, SmallWorld, ensure};
@@ -195,7 +196,10 @@ impl World {
         let pod = self.pods[seat].0;
         Observed {
             hook_waits: pod.has_hook(),
-            defragmentation: matches!(pod, Pod::Due | Pod::ClaimsToDefragment).then_some(Defragmentation::Requested),
+            restart: matches!(pod, Pod::Due | Pod::ClaimsToDefragment).then_some(PlannedRestart {
+                purpose: RestartPurpose::Defragmentation,
+                stage: RestartStage::Requested,
+            }),
             hint: Some(self.wanted()),
             voters_since: Some(LONG_AGO),
             drained: true,

@@ -9,19 +9,19 @@
 //!    [`retirement`]. The leader's agent does it, or else the [`fallback`] agent.
 //! 5. [`address`]: the member's peer URL must change.
 //! 6. [`other_data`]: a majority has other data. Such a member transfers leadership before step 4.
-//! 7. [`defragmentation`]: the member is to restart without clients.
+//! 7. [`planned_restart`]: the member is to restart without clients.
 //!
 //! If none applies, the seat is idle.
 
 mod address;
 mod birth_record;
-pub(crate) mod defragmentation;
 mod fallback;
 mod housekeeping;
 mod learner_restart;
 pub(crate) mod leave;
 mod outage;
 mod pending_work;
+pub(crate) mod planned_restart;
 mod progress;
 mod promote;
 mod publication;
@@ -204,7 +204,7 @@ fn voter(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Tim
         .or_else(|| for_others(observed, status, leads, memory, now))
         .or_else(|| address::address(observed, status, now))
         .or_else(|| other_data::stop(observed, memory, now));
-    if let Some(draft) = due.or_else(|| defragmentation::prepare(observed, status, memory, now)) {
+    if let Some(draft) = due.or_else(|| planned_restart::prepare(observed, status, memory, now)) {
         return draft;
     }
     if leads && let Some(draft) = outlived::report(observed, status.identity.cluster, now) {

@@ -1,4 +1,4 @@
-//! Lets a member's clients go before a long defragmentation, which would block them.
+//! Lets a member's clients go before a long defragmentation, which would block them, or before etcd loads a renewed CA certificate.
 //!
 //! The member takes the steps of a terminating pod: its [`turn`], a leadership transfer and a drain. etcd then restarts with its
 //! client ports closed to other pods. It votes while the agent defragments it, so it needs no snapshot afterwards.
@@ -9,19 +9,75 @@ use muster_reasons::Reason;
 
 use super::{leave, turn};
 use crate::timing::{REST_INTERVAL, TIME_TO_HAND_OVER};
-use crate::types::{Action, Defragmentation, Draft, EtcdStatus, Memory, Observed, Phase, Time, Turn, either};
+use crate::types::{
+    Action, Draft, EtcdStatus, Memory, Observed, Phase, PlannedRestart, RestartPurpose, RestartStage, Time, Turn,
+    Workload, either,
+};
 
-/// Decides for a voter that has nothing else to do. `None` unless a defragmentation is requested.
-pub(super) fn prepare(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Option<Draft> {
-    let is_requested = observed.defragmentation == Some(Defragmentation::Requested) && !observed.container_ends;
-    is_requested.then(|| either(let_clients_go(observed, status, memory, now)).reading(leave::needs(status)))
+/// How the seat's status describes the restart for one purpose.
+struct Wording {
+    reason: Reason,
+    name: &'static str,
+    aim: &'static str,
+    under_way: &'static str,
+    finished: &'static str,
 }
 
-fn let_clients_go(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Result<Draft, Draft> {
+fn wording(purpose: RestartPurpose) -> Wording {
+    match purpose {
+        RestartPurpose::Defragmentation => Wording {
+            reason: Reason::Defragmenting,
+            name: "the defragmentation",
+            aim: "defragment its database",
+            under_way: "defragmenting its database; the other members serve its clients meanwhile",
+            finished: "returning to the Service after a defragmentation",
+        },
+        RestartPurpose::RenewedCa => Wording {
+            reason: Reason::Resuming,
+            name: "the restart that loads the renewed CA certificate",
+            aim: "load the renewed CA certificate",
+            under_way: "restarting etcd to load the renewed CA certificate",
+            finished: "returning to the Service with the renewed CA certificate",
+        },
+    }
+}
+
+/// Decides for a voter that has nothing else to do. `None` unless a restart is requested.
+pub(super) fn prepare(observed: &Observed, status: &EtcdStatus, memory: &mut Memory, now: Time) -> Option<Draft> {
+    let restart = observed.restart?;
+    if !restart.is_requested() || observed.container_ends {
+        return None;
+    }
+    let draft = either(let_clients_go(observed, status, restart.purpose, memory, now));
+    Some(draft.reading(leave::needs(status)))
+}
+
+fn let_clients_go(
+    observed: &Observed,
+    status: &EtcdStatus,
+    purpose: RestartPurpose,
+    memory: &mut Memory,
+    now: Time,
+) -> Result<Draft, Draft> {
     if observed.workload.is_stale(now) || observed.peers.is_stale(now) || observed.list.is_stale(now) {
         return Err(Draft::read([]));
     }
+    let words = wording(purpose);
+    let postponed = |until: &str| {
+        let why = format!("serving; {} waits until {until}", words.name);
+        Draft::wait(Phase::Voter, Reason::Serving, why, REST_INTERVAL)
+    };
+    if observed.awaits_rollout {
+        return Err(postponed("the rollout has replaced this pod"));
+    }
     let workload = observed.workload.fresh(now).copied();
+    if purpose == RestartPurpose::RenewedCa && has_no_member_to_spare(observed, workload, now) {
+        // A pause of some seconds is better than the expiry, after which no client could connect.
+        let restart = [Action::RestartWithoutClients];
+        let mut draft = Draft::act(Phase::Voter, words.reason, words.under_way, restart);
+        draft.drains = true;
+        return Ok(draft);
+    }
     let Some(workload) = workload.filter(|workload| turn::can_be_spared(observed, status, *workload, now)) else {
         return Err(postponed("every other member serves, and none is about to stop"));
     };
@@ -40,26 +96,37 @@ fn let_clients_go(observed: &Observed, status: &EtcdStatus, memory: &mut Memory,
     } else {
         leave::is_drained(observed, lasted).then_some(Action::RestartWithoutClients)
     };
-    let why = "moving this member's clients to the other members, in order to defragment its database";
-    let mut draft = Draft::act(Phase::Voter, Reason::Defragmenting, why, action);
+    let why = format!(
+        "moving this member's clients to the other members, in order to {}",
+        words.aim
+    );
+    let mut draft = Draft::act(Phase::Voter, words.reason, why, action);
     draft.drains = true;
     Ok(draft)
 }
 
-fn postponed(until: &str) -> Draft {
-    let why = format!("serving; the defragmentation waits until {until}");
-    Draft::wait(Phase::Voter, Reason::Serving, why, REST_INTERVAL)
+/// Whether the cluster is meant to have one or two members, and has just these. No turn would ever come.
+fn has_no_member_to_spare(observed: &Observed, workload: Option<Workload>, now: Time) -> bool {
+    let (Some(wanted), Some(list)) = (workload.and_then(Workload::seats), observed.list.fresh(now)) else {
+        return false;
+    };
+    let all_vote = wanted.seats().all(|seat| list.votes(seat));
+    wanted.0 <= 2 && all_vote && list.members.len() == wanted.seats().count()
 }
 
-/// Keeps the pod drained after the restart, and names the defragmentation in place of the steps of an ordinary start.
+/// Keeps the pod drained after the restart, and names the restart's purpose in place of the steps of an ordinary start.
 pub(crate) fn report(draft: &mut Draft, observed: &Observed) {
-    let why = match observed.defragmentation {
-        None | Some(Defragmentation::Requested) => return,
-        Some(Defragmentation::Restarting | Defragmentation::Running) => {
+    let Some(PlannedRestart { purpose, stage }) = observed.restart else {
+        return;
+    };
+    let words = wording(purpose);
+    let why = match stage {
+        RestartStage::Requested => return,
+        RestartStage::Restarting | RestartStage::Running => {
             draft.drains = true;
-            "defragmenting its database; the other members serve its clients meanwhile"
+            words.under_way
         }
-        Some(Defragmentation::Finished) => "returning to the Service after a defragmentation",
+        RestartStage::Finished => words.finished,
     };
     let expected = [
         Reason::EtcdNotAnswering,
@@ -70,7 +137,7 @@ pub(crate) fn report(draft: &mut Draft, observed: &Observed) {
     ];
     if draft.reason.is_some_and(|reason| expected.contains(&reason)) {
         draft.phase = Some(Phase::Voter);
-        draft.reason = Some(Reason::Defragmenting);
+        draft.reason = Some(words.reason);
         draft.why = why.into();
     }
 }

@@ -1,5 +1,5 @@
 //! Decides when a voter whose pod is deleted may stop, so that pods that are deleted together restart in turn. A
-//! [`defragmentation`](super::defragmentation) takes the same turn.
+//! [planned restart](super::planned_restart) takes the same turn.
 //!
 //! # Flow
 //!
@@ -96,8 +96,8 @@ pub(super) fn can_be_spared(observed: &Observed, status: &EtcdStatus, workload: 
     let is_current = observed.list.fresh(now) == Some(queue.list);
     let is_complete =
         seats.iter().all(|seat| queue.list.votes(*seat)) && seats.len() + external == queue.list.members.len();
-    let stays =
-        |seat: &Seat| observed.report_of(*seat, now).is_some() && observed.stop_of(*seat, now) == Stop::Unplanned;
+    let takes_clients = |seat: Seat| observed.report_of(seat, now).is_some_and(|report| !report.unverified);
+    let stays = |seat: &Seat| takes_clients(*seat) && observed.stop_of(*seat, now) == Stop::Unplanned;
     let others_stay = remaining.len() + 1 == seats.len() && remaining.iter().all(stays);
     is_current && is_complete && others_stay && queue.has_mesh(&seats, seats.len())
 }

@@ -8,7 +8,7 @@ use crate::quorum::quorum;
 use crate::timing::{
     LONGEST_PROOF_LIFETIME, REQUEST_TIMEOUT, SHORTEST_PROOF_LIFETIME, TIME_TO_SUSPECT, TIME_TO_WITHDRAW,
 };
-use crate::types::{BirthPhase, Defragmentation, Launcher, Observed, Time};
+use crate::types::{BirthPhase, Launcher, Observed, PlannedRestart, Time};
 
 /// Everything that the rule is based on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -97,7 +97,7 @@ impl Signs {
         self.is_running = observed.launcher == Launcher::Running;
         self.election_slack = observed.election_slack;
         let stops_anyway = observed.container_ends || observed.disk.tombstone.is_some();
-        self.is_defragmenting = observed.defragmentation.is_some_and(Defragmentation::is_under_way);
+        self.is_defragmenting = observed.restart.is_some_and(PlannedRestart::is_under_way);
         self.may_restart = is_enabled && !self.is_defragmenting && !stops_anyway;
         self.leaderless_since = observed.leaderless_since;
         let own = observed.disk.wal;

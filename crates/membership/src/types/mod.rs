@@ -15,9 +15,9 @@ pub use ids::{ClusterId, MemberId, Seat, Time, founding_cluster_id, founding_mem
 pub use memory::{Attempts, LearnerWatch, Line, Memory, OrderWatch, Turn, Wait};
 pub(crate) use observed::Demand;
 pub use observed::{
-    Absence, AgentReport, Birth, BirthPhase, Defragmentation, Deletion, Difference, Disk, Endpoint, EtcdStatus,
-    FailedStarts, FirstStart, Freshness, Identity, Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order,
-    Peer, Preparation, Prepared, Published, Reading, Repair, Rollback, RollbackNotes, RollbackProgress,
-    RollbackRequest, RollbackState, Stop, Unread, VersionGap, Wanted, Workload,
+    Absence, AgentReport, Birth, BirthPhase, Deletion, Difference, Disk, Endpoint, EtcdStatus, FailedStarts,
+    FirstStart, Freshness, Identity, Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer,
+    PlannedRestart, Preparation, Prepared, Published, Reading, Repair, RestartPurpose, RestartStage, Rollback,
+    RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Stop, Unread, VersionGap, Wanted, Workload,
 };
 pub use rollback_step::RollbackStep;

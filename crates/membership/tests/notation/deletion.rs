@@ -6,26 +6,38 @@
 //! links: 0 to 1 2                          the seats that the etcd of seat 0 has reached
 //! pod 0: …, awaits its turn | claims its turn | busy
 //! defragmentation: requested | restarting | running | finished | none
+//! renewal: the same                        the restart that loads a renewed CA certificate
+//! rollout: awaited | done                  whether Kubernetes has yet to replace this pod
 //! ```
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use muster_membership::{Absence, Defragmentation, Deletion, Observed, Seat, Time};
+use muster_membership::{Absence, Deletion, Observed, PlannedRestart, RestartPurpose, RestartStage, Seat, Time};
 
 use super::parse::{number, since};
 
 /// Applies one line.
 pub(super) fn change(o: &mut Observed, key: &str, value: &str, now: Time) -> Result<(), String> {
-    if key == "defragmentation" {
-        o.defragmentation = match value {
-            "requested" => Some(Defragmentation::Requested),
-            "restarting" => Some(Defragmentation::Restarting),
-            "running" => Some(Defragmentation::Running),
-            "finished" => Some(Defragmentation::Finished),
+    if key == "defragmentation" || key == "renewal" {
+        let stage = match value {
+            "requested" => Some(RestartStage::Requested),
+            "restarting" => Some(RestartStage::Restarting),
+            "running" => Some(RestartStage::Running),
+            "finished" => Some(RestartStage::Finished),
             "none" => None,
-            _ => return Err(format!("`{value}` is no stage of a defragmentation")),
+            _ => return Err(format!("`{value}` is no stage of a restart")),
         };
+        let purpose = if key == "renewal" {
+            RestartPurpose::RenewedCa
+        } else {
+            RestartPurpose::Defragmentation
+        };
+        o.restart = stage.map(|stage| PlannedRestart { purpose, stage });
+        return Ok(());
+    }
+    if key == "rollout" {
+        o.awaits_rollout = value == "awaited";
         return Ok(());
     }
     if key == "grace" {

@@ -76,7 +76,7 @@ proptest! {
     fn only_a_seat_that_is_about_to_stop_drains_its_clients(o in observed(), m in arbitrary::memory()) {
         let decision = decide(&o, &m, NOW);
         let unwanted = matches!(o.workload.fresh(NOW), Some(Workload::Wants(n)) if n.0 > 0 && !n.wants(o.me.seat));
-        prop_assert!(!decision.drains || o.hook_waits || unwanted || o.defragmentation.is_some(), "{decision:#?}");
+        prop_assert!(!decision.drains || o.hook_waits || unwanted || o.restart.is_some(), "{decision:#?}");
     }
 
     #[test]

@@ -6,7 +6,10 @@ mod starts;
 use super::*;
 use crate::busy::{Counters, Process, Vitals, Work};
 use crate::leader_change::RaftStatus;
-use crate::types::{ClusterId, Defragmentation, EtcdStatus, Identity, Me, Member, MemberList, Observed, Reading, Seat};
+use crate::types::{
+    ClusterId, EtcdStatus, Identity, Me, Member, MemberList, Observed, PlannedRestart, Reading, RestartPurpose,
+    RestartStage, Seat,
+};
 
 const START: u64 = 100_000;
 const KILL: Step = Step::Restart { disk_hangs: false };
@@ -395,10 +398,11 @@ fn a_member_that_serves_asks_and_reports_nothing() {
 
 #[test]
 fn a_member_whose_clients_have_left_for_a_defragmentation_is_not_restarted() {
-    use Defragmentation::{Finished, Requested, Restarting, Running};
+    use RestartStage::{Finished, Requested, Restarting, Running};
     let may_restart = |stage| {
         let (mut signs, mut observed) = (Signs::default(), Observed::nothing_yet(me(), "t".into()));
-        observed.defragmentation = Some(stage);
+        let purpose = RestartPurpose::Defragmentation;
+        observed.restart = Some(PlannedRestart { purpose, stage });
         signs.note(&observed, true, at(0));
         signs.may_restart
     };

@@ -1,4 +1,4 @@
-//! What an agent observes only while its member is to stop in turn: because its pod is deleted, or for a defragmentation.
+//! What an agent observes only while its member is to stop in turn: because its pod is deleted, or for a planned restart.
 
 use std::collections::BTreeMap;
 
@@ -13,9 +13,27 @@ pub struct Deletion {
     pub absences: BTreeMap<Seat, Absence>,
 }
 
-/// The stage of a defragmentation for which the member first lets its clients go.
+/// A restart of etcd in its container, before which the member lets its clients go.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Defragmentation {
+pub struct PlannedRestart {
+    /// What the restart is for.
+    pub purpose: RestartPurpose,
+    /// How far it has come.
+    pub stage: RestartStage,
+}
+
+/// What a [`PlannedRestart`] is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum RestartPurpose {
+    /// A defragmentation that would block the clients.
+    Defragmentation,
+    /// Loading a renewed CA certificate, before the earlier one expires.
+    RenewedCa,
+}
+
+/// The stage of a [`PlannedRestart`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum RestartStage {
     /// It waits for its turn, and for the drain.
     Requested,
     /// etcd was told to stop, and the next one will turn clients away.
@@ -26,11 +44,17 @@ pub enum Defragmentation {
     Finished,
 }
 
-impl Defragmentation {
+impl PlannedRestart {
+    /// Whether the member still seeks its turn, or drains.
+    #[must_use]
+    pub fn is_requested(self) -> bool {
+        self.stage == RestartStage::Requested
+    }
+
     /// Whether the member takes no clients.
     #[must_use]
     pub fn is_under_way(self) -> bool {
-        matches!(self, Self::Restarting | Self::Running)
+        matches!(self.stage, RestartStage::Restarting | RestartStage::Running)
     }
 }
 

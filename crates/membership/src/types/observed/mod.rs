@@ -12,7 +12,7 @@ mod rollback;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-pub use deletion::{Absence, Defragmentation, Deletion, Stop};
+pub use deletion::{Absence, Deletion, PlannedRestart, RestartPurpose, RestartStage, Stop};
 pub(crate) use demand::Demand;
 pub use demand::{Order, Wanted, Workload};
 pub use difference::{Difference, Repair};
@@ -288,8 +288,10 @@ pub struct Observed {
     pub container_ends: bool,
     /// The pod's deletion, while the hook waits. `None` if only the container stops, or no pod can replace this one.
     pub deletion: Option<Deletion>,
-    /// The local member's long defragmentation.
-    pub defragmentation: Option<Defragmentation>,
+    /// The local member's planned restart.
+    pub restart: Option<PlannedRestart>,
+    /// Whether Kubernetes' own rollout has yet to replace this pod. From 1.37 on, it deletes such a pod as soon as that is not ready.
+    pub awaits_rollout: bool,
     /// While this member seeks a turn: for each seat, the seats that its etcd has reached at their peer URLs. A seat whose agent
     /// cannot tell is left out.
     pub links: BTreeMap<Seat, BTreeSet<Seat>>,
@@ -414,7 +416,8 @@ impl Observed {
             hook_waits: false,
             container_ends: false,
             deletion: None,
-            defragmentation: None,
+            restart: None,
+            awaits_rollout: false,
             links: BTreeMap::new(),
             election_slack: Duration::ZERO,
             disk: Disk::default(),

@@ -35,12 +35,22 @@ impl Choices<'_> {
         }
     }
 
+    fn purpose(&mut self) -> RestartPurpose {
+        if self.rarely(2) {
+            RestartPurpose::RenewedCa
+        } else {
+            RestartPurpose::Defragmentation
+        }
+    }
+
     pub(super) fn stopping(&mut self, o: &mut Observed) {
-        use Defragmentation::{Finished, Requested, Restarting, Running};
+        use RestartStage::{Finished, Requested, Restarting, Running};
         o.deletion = (o.hook_waits && !self.rarely(4)).then(|| self.deletion());
-        o.defragmentation = self
-            .rarely(7)
-            .then(|| [Requested, Restarting, Running, Finished][usize::from(self.up_to(4))]);
+        o.restart = self.rarely(7).then(|| PlannedRestart {
+            stage: [Requested, Restarting, Running, Finished][usize::from(self.up_to(4))],
+            purpose: self.purpose(),
+        });
+        o.awaits_rollout = self.rarely(8);
         if self.rarely(4) {
             let reached = (0..5).filter(|_| !self.rarely(4)).map(Seat).collect();
             o.links.insert(Seat(self.up_to(5).into()), reached);
@@ -58,7 +68,10 @@ impl Choices<'_> {
         o.hook_waits = self.rarely(2);
         o.container_ends = o.hook_waits;
         o.deletion = o.hook_waits.then(|| self.deletion());
-        o.defragmentation = (!o.hook_waits).then_some(Defragmentation::Requested);
+        o.restart = (!o.hook_waits).then(|| PlannedRestart {
+            purpose: self.purpose(),
+            stage: RestartStage::Requested,
+        });
         for peer in o.peers.seen.iter_mut().flat_map(|(_, peers)| peers.values_mut()) {
             peer.agent = Reading::saw(NOW, self.report());
         }

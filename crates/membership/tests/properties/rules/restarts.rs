@@ -19,8 +19,13 @@ impl Seen<'_> {
     /// Invariant 3: a turn is taken only on a reading that follows its claim, and shows a quorum of others that do not stop.
     pub(super) fn takes_its_turn(&self, decision: &Decision) -> Result<(), String> {
         let is_taken = matches!(decision.memory.turn, Some(Turn::Taken(_)));
+        let is_renewal = self
+            .o
+            .restart
+            .is_some_and(|restart| restart.purpose == RestartPurpose::RenewedCa);
+        let has_no_turns = self.wanted().is_some_and(|wanted| wanted < 3);
         ensure(
-            is_taken || !decision.actions.contains(&Action::RestartWithoutClients),
+            is_taken || (is_renewal && has_no_turns) || !decision.actions.contains(&Action::RestartWithoutClients),
             "it restarts out of turn",
         )?;
         if !is_taken || decision.memory.turn == self.m.turn {
@@ -45,8 +50,9 @@ impl Seen<'_> {
     }
 
     pub(super) fn restart_without_clients(&self) -> Result<(), String> {
+        ensure(!self.o.awaits_rollout, "Kubernetes would delete the pod")?;
         ensure(
-            self.o.defragmentation == Some(Defragmentation::Requested),
+            self.o.restart.is_some_and(PlannedRestart::is_requested),
             "it was not requested",
         )
     }
