@@ -222,8 +222,8 @@ containerPorts:
 
 auth:
   rbac:
-    # Enables authentication, which needs rootPassword or existingSecret.
-    create: false
+    # Authentication. Empty means on if there is a password. Without one and without TLS, you must set false, which leaves etcd open.
+    create: ""
     # Password of the user root. The chart puts it into a Secret with the cluster's name.
     rootPassword: ""
     # A password that etcd may still have, which the agents then change to rootPassword.
@@ -284,7 +284,7 @@ networkPolicy:
 tls:
   # Disabled, CertManager or Secrets. TLS is mutual, and cannot be turned on or off later.
   mode: Disabled
-  # The issuer in mode CertManager: name, and optionally kind and group.
+  # The issuer in mode CertManager: name, and optionally kind and group. Empty means a CA of the cluster alone.
   issuerRef: {}
   # The Secrets in mode Secrets: server, peer and agent.
   secretNames: {}

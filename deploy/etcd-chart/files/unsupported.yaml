@@ -3,10 +3,11 @@
 # A refusal advises turning the value off, unless that would admit more clients: then `set` has the settings.
 
 refused:
-  - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication]
+  - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication,
+      auth.client.useAutoTLS, auth.client.existingSecret, auth.peer.useAutoTLS, auth.peer.existingSecret, auth.tls.enabled]
     unless: tls.mode
     instead: It is accepted if you also set VALUES.tls.mode to CertManager or Secrets, which demands certificates from clients and peers.
-    set: VALUES.tls.mode=CertManager,VALUES.tls.issuerRef.name=NAME
+    set: VALUES.tls.mode=CertManager
   - values: [disasterRecovery.cronjob.command]
     when: disasterRecovery.enabled
     instead: The CronJob runs muster-backup, which can also upload to disasterRecovery.url.
@@ -34,6 +35,15 @@ refused:
   - values: [containerSecurityContext.privileged]
     when: containerSecurityContext.enabled
     instead: &confined etcd always runs without privileges or capabilities, on a read-only root file system.
+  - values: [containerSecurityContext.seccompProfile.type]
+    only: RuntimeDefault
+    when: containerSecurityContext.enabled
+    unless: podSecurityContext.seccompProfile
+    instead: &pod Set it in podSecurityContext, because etcd and the agent share their files.
+  - values: [containerSecurityContext.seLinuxOptions]
+    when: containerSecurityContext.enabled
+    unless: podSecurityContext.seLinuxOptions
+    instead: *pod
   - values: [updateStrategy.type]
     only: RollingUpdate
     instead: &rolling The check before an upgrade relies on a complete rolling update.
@@ -68,6 +78,9 @@ refused:
     only: true
     when: networkPolicy.enabled
     instead: &policy The chart's NetworkPolicy admits every client. To restrict that, set VALUES.networkPolicy.enabled to false and write your own.
+  - values: [networkPolicy.ingressNSMatchLabels, networkPolicy.ingressNSPodMatchLabels]
+    when: networkPolicy.enabled
+    instead: *policy
   - values: [networkPolicy.extraIngress, networkPolicy.extraEgress]
     when: networkPolicy.enabled
     instead: Create a further NetworkPolicy that selects the label etcd.etcd.io/cluster.
@@ -79,9 +92,6 @@ refused:
 
 # Release 0.2.0 accepted these values, so they must not be refused.
 warned:
-  - values: [auth.enabled, auth.rootPassword]
-    unless: auth.rbac.create
-    instead: Authentication needs auth.rbac.create and auth.rbac.rootPassword.
   - values: [auth.rbac.existingSecretPasswordKey]
     unless: auth.rbac.existingSecret
     instead: It applies only to auth.rbac.existingSecret.
@@ -128,13 +138,6 @@ warned:
   - values: [containerSecurityContext.runAsNonRoot]
     only: true
     when: containerSecurityContext.enabled
-    instead: &pod Set it in podSecurityContext, because etcd and the agent share their files.
-  - values: [containerSecurityContext.seccompProfile.type]
-    only: RuntimeDefault
-    when: containerSecurityContext.enabled
-    instead: *pod
-  - values: [containerSecurityContext.seLinuxOptions]
-    when: containerSecurityContext.enabled
     instead: *pod
   - values: [defrag.cronjob]
     when: defrag.enabled
@@ -148,9 +151,6 @@ warned:
   - values: [nodeAffinityPreset.key, nodeAffinityPreset.values]
     unless: affinity
     instead: Write the rule in affinity.
-  - values: [networkPolicy.ingressNSMatchLabels, networkPolicy.ingressNSPodMatchLabels]
-    when: networkPolicy.enabled
-    instead: *policy
   - values: [service.sessionAffinity]
     only: None
     instead: *service

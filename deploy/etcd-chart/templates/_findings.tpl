@@ -210,7 +210,7 @@ WARNING: VALUES.service.nodePorts.client is not a number, so Kubernetes chooses 
 What the values lose when they are normalized.
 */}}
 {{- define "muster-etcd.findings.types" -}}
-{{- range $group, $switch := dict "auth" "rbac.create" "auth.rbac" "create" "disasterRecovery" "enabled" "startFromSnapshot" "enabled" }}
+{{- range $group, $switch := dict "disasterRecovery" "enabled" "startFromSnapshot" "enabled" }}
 {{- if eq (include "muster-etcd.valueAt" (list $ $group)) "true" }}
 WARNING: VALUES.{{ $group }} is ignored, because the switch is {{ $group }}.{{ $switch }}.
 {{- end }}

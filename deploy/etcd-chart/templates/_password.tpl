@@ -1,6 +1,31 @@
 {{/*
-The templates in this file bring root's password to the pods.
+The templates in this file decide about authentication, and bring root's password to the pods.
 */}}
+
+{{/*
+What the values say about authentication, as JSON: "on" and "off" are true if a switch says so. Bitnami's older charts call it enabled,
+and some parents set a whole group to false.
+*/}}
+{{- define "muster-etcd.authSwitches" -}}
+{{- $said := dict }}
+{{- range $path := list "auth" "auth.rbac" "auth.rbac.create" "auth.rbac.enabled" }}
+{{- $text := include "muster-etcd.valueAt" (list $ $path) }}
+{{- if not (hasPrefix "map[" $text) }}{{ $_ := set $said (include "muster-etcd.switch" $text) true }}{{ end }}
+{{- end }}
+{{- toJson $said }}
+{{- end }}
+
+{{/*
+Sets create to whether authentication is on, and isOff to whether that is a choice. A password alone turns it on. Takes a list: auth.rbac,
+and the switches.
+*/}}
+{{- define "muster-etcd.chooseAuth" -}}
+{{- $rbac := first . }}
+{{- $said := last . }}
+{{- $hasPassword := or $rbac.rootPassword $rbac.existingSecret }}
+{{- $_ := set $rbac "create" (not (empty (or $said.on (and $hasPassword (not $said.off))))) }}
+{{- $_ := set $rbac "isOff" (not (empty $said.off)) }}
+{{- end }}
 
 {{/*
 The Secret's entry with the password as JSON: name and key. It is empty without authentication. Parent charts rely on the names
@@ -70,17 +95,7 @@ because the release may be about to create it.
 {{- $rbac := .Values.auth.rbac }}
 {{- $secret := print (include "muster-etcd.name" .) "-root" }}
 {{- if not $rbac.create }}
-{{- $unused := list }}
-{{- range list "rootPassword" "existingSecret" }}{{ if get $rbac . }}{{ $unused = append $unused (printf "VALUES.auth.rbac.%s=null" .) }}{{ end }}{{ end }}
-{{- if not (has (include "muster-etcd.valueAt" (list . "auth.rbac.allowNoneAuthentication")) (list "" "true")) }}
-{{- $unused = append $unused "VALUES.auth.rbac.allowNoneAuthentication=true" }}
-{{- end }}
-{{- /* A false that somebody wrote cannot be told from the default, which is true in Bitnami's chart. So no one setting is right for all. */}}
-{{- if $unused }}
-REFUSED: VALUES.auth.rbac asks for a password, but authentication is off. If your values turn create or enabled off, `--set {{ join "," $unused }}` keeps etcd open to all clients. If they have neither, Bitnami's chart demands a password, and `--set VALUES.auth.rbac.create=true` keeps it so.
-{{- else if .Values.adoptVolumes }}
-WARNING: VALUES.adoptVolumes keeps the data's root password, which Bitnami's chart sets by default, but auth.rbac has none. See docs/guides/migration-from-helm.md.
-{{- end }}
+{{- include "muster-etcd.findings.open" . }}
 {{- else if not (or $rbac.rootPassword $rbac.existingSecret) }}
 REFUSED: VALUES.auth.rbac.create needs a password, and this chart generates none. Existing data keeps the one that it has: see docs/guides/migration-from-helm.md. For a new cluster, run `kubectl --namespace {{ .Release.Namespace }} create secret generic {{ $secret }} --from-literal=etcd-root-password="$(openssl rand -hex 24)"`, and set VALUES.auth.rbac.existingSecret={{ $secret }}
 {{- else if $rbac.existingSecret }}
@@ -91,8 +106,48 @@ WARNING: VALUES.auth.rbac.{{ . }} is ignored, because the passwords come from ex
 {{- end }}
 {{- else if gt (len $rbac.rootPassword) 72 }}
 REFUSED: VALUES.auth.rbac.rootPassword has more than 72 bytes, which etcd cannot hash. Choose a shorter one.
+{{- else if and .Release.IsInstall (not $rbac.previousRootPassword) }}
+{{- $name := include "muster-etcd.name" . }}
+{{- $kept := dig "data" "etcd-root-password" "" (lookup "v1" "Secret" .Release.Namespace $name) }}
+{{- $hasData := eq (dig "data" "phase" "" (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-birth"))) "formed" }}
+{{- if and $hasData $kept (ne $kept (b64enc $rbac.rootPassword)) }}
+REFUSED: VALUES.auth.rbac.rootPassword would overwrite the one in the Secret {{ $name }}, which the data of an earlier release needs. To start empty, delete that data (docs/guides/etcd-chart.md#uninstall). To keep it, set VALUES.auth.rbac.existingSecret={{ $name }}
+{{- end }}
 {{- end }}
 {{- if and $rbac.create .Values.handOver (eq .Values.tls.mode "Disabled") }}
 REFUSED: VALUES.handOver cannot keep a password without TLS, because the operator's agents authenticate with certificates. Save the data with `kubectl muster snapshot`, and restore it into an EtcdCluster with spec.auth. Or turn authentication off first, hand over, and then enable TLS and spec.auth: see docs/guides/etcd-chart-password.md. Until then, set VALUES.handOver=false
+{{- end }}
+{{- end }}
+
+{{/*
+The findings without authentication. They print no value, because some are passwords.
+*/}}
+{{- define "muster-etcd.findings.open" -}}
+{{- $rbac := .Values.auth.rbac }}
+{{- $asking := list }}
+{{- $others := omit $rbac "create" "enabled" "allowNoneAuthentication" "previousRootPassword" "existingSecretPasswordKey" }}
+{{- range $prefix, $group := dict "" (pick .Values "rootPassword") "auth." .Values.auth "auth.rbac." $others }}
+{{- range $key, $value := $group }}
+{{- $isSet := ternary (not (empty $value)) (eq (include "muster-etcd.switch" $value) "on") (regexMatch "(?i)pass|secret" $key) }}
+{{- if and $isSet (regexMatch "(?i)pass|secret|enable|create" $key) }}{{ $asking = append $asking (print "VALUES." $prefix $key) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $withdrawn := list }}
+{{- range $asking }}{{ $withdrawn = append $withdrawn (print . "=null") }}{{ end }}
+{{- if eq (include "muster-etcd.switch" $rbac.allowNoneAuthentication) "off" }}
+{{- $asking = append $asking "VALUES.auth.rbac.allowNoneAuthentication" }}
+{{- $withdrawn = append $withdrawn "VALUES.auth.rbac.allowNoneAuthentication=true" }}
+{{- end }}
+{{- if $asking }}
+REFUSED: {{ join " and " $asking }} would not protect etcd, because authentication is off. Choose one of these:
+  To demand a password, put it into VALUES.auth.rbac.rootPassword or existingSecret, and add `--set VALUES.auth.rbac.create=true`
+  To keep etcd open, add `--set {{ join "," $withdrawn }},VALUES.auth.rbac.create=false`
+{{- else if and (not $rbac.isOff) (eq .Values.tls.mode "Disabled") }}
+REFUSED: Every client that reaches etcd would have full access. Choose one of these. If you upgrade a release that is open, choose the last, or its clients are locked out:
+  --set VALUES.auth.rbac.rootPassword="$(openssl rand -hex 24)"    # a password, which goes into the Secret {{ include "muster-etcd.name" . }}
+  --set VALUES.tls.mode=CertManager    # client certificates, from cert-manager
+  --set VALUES.auth.rbac.create=false    # no authentication
+{{- else if .Values.adoptVolumes }}
+WARNING: VALUES.adoptVolumes keeps the data's root password, which Bitnami's chart sets by default, but auth.rbac has none. See docs/guides/migration-from-helm.md.
 {{- end }}
 {{- end }}

@@ -10,6 +10,7 @@ calls it first, because Helm promises no order.
 {{- if not (hasKey . "Warnings") }}
 {{- $_ := set . "Values" (deepCopy .Values) }}
 {{- $misplaced := include "muster-etcd.findings.types" . | replace "VALUES." (include "muster-etcd.prefix" .) }}
+{{- $switches := include "muster-etcd.authSwitches" . }}
 {{- include "muster-etcd.fillNulls" . }}
 {{- $malformed := include "muster-etcd.expandTemplates" . }}
 {{- range list .Values .Values.agent .Values.volumePermissions }}
@@ -17,8 +18,10 @@ calls it first, because Helm promises no order.
 {{- end }}
 {{- $_ := set .Values.image "tag" (include "muster-etcd.text" .Values.image.tag) }}
 {{- include "muster-etcd.convertScalars" .Values }}
+{{- include "muster-etcd.chooseAuth" (list .Values.auth.rbac (fromJson $switches)) }}
+{{- include "muster-etcd.chooseIssuer" . }}
 {{- $findings := print $misplaced $malformed (include "muster-etcd.findings" .) }}
-{{- with regexFindAll "(?m)^REFUSED: .*" $findings -1 }}{{ fail (printf "\n%s" (join "\n" .)) }}{{ end }}
+{{- with regexFindAll "(?m)^REFUSED: .*(\n  .*)*" $findings -1 }}{{ fail (printf "\n%s" (join "\n" .)) }}{{ end }}
 {{- $_ := set . "Warnings" (regexFindAll "(?m)^WARNING: .*" $findings -1) }}
 {{- with include "muster-etcd.oldReplicaCount" . }}{{ $_ := set $.Values "replicaCount" (atoi .) }}{{ end }}
 {{- end }}
@@ -59,12 +62,9 @@ REFUSED: {{ include "muster-etcd.prefix" $ }}{{ $name }} must be a YAML {{ repla
 Gives quoted switches and IDs, and unquoted passwords and node labels, their proper types. Takes the values.
 */}}
 {{- define "muster-etcd.convertScalars" -}}
-{{- range list .auth.rbac .disasterRecovery .startFromSnapshot }}
-{{- $group := . }}
-{{- range list "create" "enabled" }}{{ $_ := set $group . (not (has (include "muster-etcd.text" (get $group .) | lower) (list "" "false" "0" "no" "off" "map[]" "[]"))) }}{{ end }}
+{{- range list .disasterRecovery .startFromSnapshot }}
+{{- $_ := set . "enabled" (eq (include "muster-etcd.switch" .enabled) "on") }}
 {{- end }}
-{{- /* Bitnami's older charts call it enabled. */}}
-{{- $_ := set .auth.rbac "create" (or .auth.rbac.create .auth.rbac.enabled) }}
 {{- range $field, $value := pick .auth.rbac "rootPassword" "previousRootPassword" }}
 {{- $_ := set $.auth.rbac $field (include "muster-etcd.text" ($value | default "")) }}
 {{- end }}
@@ -74,6 +74,26 @@ Gives quoted switches and IDs, and unquoted passwords and node labels, their pro
 {{- end }}
 {{- range $key, $value := .nodeSelector | default dict }}
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $.nodeSelector $key (include "muster-etcd.text" $value) }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{/*
+A switch as on or off, or nothing if it is not set.
+*/}}
+{{- define "muster-etcd.switch" -}}
+{{- $text := include "muster-etcd.text" . | lower }}
+{{- if has $text (list "false" "0" "no" "off") }}off{{ else if not (has $text (list "" "map[]" "[]")) }}on{{ end }}
+{{- end }}
+
+{{/*
+With the chart's own CA, sets tls.issuerRef, and tls.ownCA to the name of its objects.
+*/}}
+{{- define "muster-etcd.chooseIssuer" -}}
+{{- $tls := .Values.tls }}
+{{- $_ := set $tls "ownCA" "" }}
+{{- if and (eq $tls.mode "CertManager") (not $tls.secretNames) (not (values ($tls.issuerRef | default dict) | compact)) }}
+{{- $_ := set $tls "ownCA" (print (include "muster-etcd.name" .) "-root-ca") }}
+{{- $_ := set $tls "issuerRef" (dict "name" $tls.ownCA) }}
 {{- end }}
 {{- end }}
 

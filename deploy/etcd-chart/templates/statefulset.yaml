@@ -12,6 +12,9 @@ metadata:
     etcd.etcd.io/chart-template: {{ sha256sum $pod | trunc 16 | quote }}
     etcd.etcd.io/chart-storage: {{ sha256sum $claims | trunc 16 | quote }}
     etcd.etcd.io/chart-version: {{ quote .Chart.Version }}
+    {{- with .Values.tls.ownCA }}
+    etcd.etcd.io/chart-ca: {{ . }}
+    {{- end }}
     {{- /* The operator could not remove an annotation that Helm owns. */}}
     {{- if not .Values.handOver }}
     etcd.etcd.io/early-compaction: {{ ternary "Enabled" "Disabled" .Values.earlyCompaction }}

@@ -13,6 +13,7 @@ The check has its own account, because the release may not have the agents' yet.
 {{- /* With an existing Secret, the check decides whether Helm keeps the one that an earlier revision has written. */}}
 {{- $existingSecret := ternary (tpl (.Values.auth.rbac.existingSecret | default "") .) "" .Values.auth.rbac.create }}
 {{- if eq $existingSecret $name }}{{ $env = append $env (dict "name" "MUSTER_KEEP_SECRET" "value" "true") }}{{ end }}
+{{- if .Values.tls.ownCA }}{{ $env = append $env (dict "name" "MUSTER_OWN_CA" "value" "true") }}{{ end }}
 {{- /* The check gets its token as the agents do. */}}
 {{- $volumes := $credentials.volumes }}
 {{- $mounts := $credentials.volumeMounts }}

@@ -31,8 +31,17 @@ func nested(paths ...tree) tree {
 	return all
 }
 
-// inParent renders a parent that has these values as its own defaults for etcd, so that a user can override but not remove them.
+// inParent is asWritten for a parent that turns authentication off, unless the values are about that.
 func inParent(t *testing.T, values tree, arguments ...string) (string, error) {
+	t.Helper()
+	if _, ok := values["auth"]; !ok {
+		values = nested(tree{"auth.rbac.create": false}, values)
+	}
+	return asWritten(t, values, arguments...)
+}
+
+// asWritten renders a parent that has these values as its own defaults for etcd, so that a user can override but not remove them.
+func asWritten(t *testing.T, values tree, arguments ...string) (string, error) {
 	t.Helper()
 	folder := t.TempDir()
 	if err := os.CopyFS(folder+"/charts/muster-etcd", os.DirFS(etcdChart)); err != nil {
@@ -136,6 +145,7 @@ func TestNullMeansTheDefault(t *testing.T) {
 	// Null has turned these off, or emptied them, since release 0.2.0.
 	off := []string{"agent.image.registry", "networkPolicy.enabled", "pdb.create", "podAntiAffinityPreset", "volumePermissions.image.registry"}
 	for _, on := range []tree{{}, {"handOver": true, "volumePermissions.enabled": true}} {
+		on["auth.rbac.create"] = false
 		expected := parseObjects(t, accepted(t, nested(on)))
 		for depth := 1; depth <= 3; depth++ {
 			nulls := tree{}

@@ -12,6 +12,7 @@ import (
 const (
 	etcdChart = deploy + "/etcd-chart"
 	etcdSet   = "StatefulSet ns/shop-etcd"
+	open      = "--set=auth.rbac.create=false"
 )
 
 // subchart renders the release shop of the parent chart. Each setting is about the etcd chart.
@@ -49,13 +50,13 @@ func asJSON(value any) string {
 }
 
 func TestEtcdChartPassesLint(t *testing.T) {
-	if output, err := helm(t, "lint", "--strict", etcdChart); err != nil {
+	if output, err := helm(t, "lint", "--strict", etcdChart, open); err != nil {
 		t.Error(output)
 	}
 }
 
 func TestEtcdChartHasThePodOfTheOperator(t *testing.T) {
-	output, err := helm(t, "template", "etcd", etcdChart, "--namespace", "ns", "--kube-version", older)
+	output, err := helm(t, "template", "etcd", etcdChart, "--namespace", "ns", "--kube-version", older, open)
 	if err != nil {
 		t.Fatal(output)
 	}
@@ -124,6 +125,10 @@ func TestEtcdChartValuesReachTheObjects(t *testing.T) {
 		{"upgradeCheck.override=true", "Job ns/shop-etcd-check", "metadata.annotations", `"helm.sh/hook":"pre-rollback"`},
 		{"metrics.podMonitor.enabled=true", "PodMonitor ns/shop-etcd", "spec.podMetricsEndpoints", `"muster-agent"`},
 		{"tls.mode=Secrets tls.secretNames.server=a tls.secretNames.peer=b tls.secretNames.agent=c", etcdSet, pod + "volumes", `"name":"b"`},
+		{"tls.mode=CertManager", "Certificate ns/shop-etcd-peer-issued", "spec.issuerRef.name", `"shop-etcd-root-ca"`},
+		{"tls.mode=CertManager", "Certificate ns/shop-etcd-root-ca", "spec.privateKey.rotationPolicy", `"Never"`},
+		{"tls.mode=CertManager", "Certificate ns/shop-etcd-root-ca", "metadata.annotations", `"helm.sh/resource-policy":"keep"`},
+		{"tls.mode=CertManager handOver=true", "EtcdCluster ns/shop-etcd", "spec.tls.issuerRef", `{"name":"shop-etcd-root-ca"}`},
 		{"tls.mode=CertManager tls.issuerRef.name=ca tls.dnsNames={a.example}", "Certificate ns/shop-etcd-server-issued", "spec.dnsNames", `"a.example"`},
 	} {
 		found := etcdObjects(t, strings.Fields(it.settings)...)[it.object]
@@ -143,7 +148,7 @@ func TestEtcdChartAnnotatesOnlyTheSickMemberPolicyReportAndReplacesNoPods(t *tes
 }
 
 func TestEtcdChartKeepsEveryObjectAfterAHandover(t *testing.T) {
-	for name, object := range etcdObjects(t, "handOver=true", "tls.mode=CertManager", "tls.issuerRef.name=ca") {
+	for name, object := range etcdObjects(t, "handOver=true", "tls.mode=CertManager") {
 		annotations := asJSON(get(object, "metadata.annotations"))
 		if name != "ConfigMap /parent" && !strings.Contains(annotations, "helm.sh/hook") && !strings.Contains(annotations, "keep") {
 			t.Errorf("Helm would delete %s", name)
@@ -180,6 +185,7 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 		"etcdOptions={--force-new-cluster}":                                             "the agent sets",
 		"replicaCount=10":                                                               "replicaCount",
 		"tls.mode=Secrets":                                                              "set etcd.tls.secretNames.",
+		"tls.mode=CertManager tls.issuerRef.kind=ClusterIssuer":                         "set etcd.tls.issuerRef.name",
 		"tls.issuerRef.name=ca":                                                         "set etcd.tls.mode",
 		"sidecars[0].name=agent":                                                        "Choose another name",
 		"extraVolumes[0].name=data":                                                     "Choose another name",
@@ -224,7 +230,7 @@ func TestAParentsOwnHelperWinsOverTheFallback(t *testing.T) {
 		if err := errors.Join(os.CopyFS(folder, files), os.CopyFS(folder+"/charts/muster-etcd", os.DirFS(etcdChart))); err != nil {
 			t.Fatal(err)
 		}
-		output, _ := helm(t, "template", "shop", folder, "--kube-version", older, "--show-only", "templates/name.yaml")
+		output, _ := helm(t, "template", "shop", folder, "--kube-version", older, "--show-only", "templates/name.yaml", "--set=etcd.auth.rbac.create=false")
 		contains(t, output, expected)
 		files["charts/z/Chart.yaml"] = &fstest.MapFile{Data: []byte("{apiVersion: v2, name: z, version: 1.0.0, type: library}")}
 		files["charts/z/templates/lib/chart/_names.tpl"] = &fstest.MapFile{Data: []byte(`{{ define "common.names.fullname" }}theirs{{ end }}`)}

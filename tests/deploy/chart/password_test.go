@@ -24,16 +24,55 @@ func volumesOf(t *testing.T, manifest string) string {
 	return asJSON(get(parseObjects(t, manifest)[etcdSet], "spec.template.spec.volumes"))
 }
 
-func TestAdviceForAPasswordWithoutTheSwitchKeepsWhatBitnamiDid(t *testing.T) {
-	const off, on = "turn create or enabled off", "have neither"
-	for rbac, words := range map[string]string{
-		"create: false, rootPassword: open-sesame":                          off,
-		"enabled: false, existingSecret: s, allowNoneAuthentication: false": off,
-		"rootPassword: open-sesame, allowNoneAuthentication: false":         on,
+// protection returns what the members of a manifest demand of their clients.
+func protection(t *testing.T, manifest string) []string {
+	t.Helper()
+	return captures(`"name":"muster-(password|tls)"`, volumesOf(t, manifest))
+}
+
+func TestAnOpenClusterIsAChoiceAndEachLineOfTheRefusalMakesOne(t *testing.T) {
+	for _, values := range []string{"{}", "auth: {rbac: {create: null}}", "auth: {enabled: false}", "auth: {rbac: {allowNoneAuthentication: true}}"} {
+		refusal, err := asWritten(t, parse(t, values))
+		lines := captures(`(?m)^  --set (\S+?=(?:".*"|\S+))`, refusal)
+		if err == nil || len(lines) != 3 {
+			t.Fatalf("%s: %.600s", values, refusal)
+		}
+		for at, expected := range [][]string{{"password"}, {"tls"}, nil} {
+			manifest, _ := asWritten(t, parse(t, values), "--set", lines[at])
+			equal(t, values+" with "+lines[at], protection(t, manifest[strings.Index(manifest, "---\n"):]), expected)
+		}
+	}
+}
+
+func TestEverySpellingOfTheChoiceCounts(t *testing.T) {
+	for values, expected := range map[string][]string{
+		"{rbac: {create: false}}":        nil,
+		"{rbac: {enabled: \"False\"}}":   nil,
+		"false":                          nil,
+		"{rbac: {rootPassword: \"no\"}}": {"password"},
+		"{rbac: {existingSecret: s}}":    {"password"},
+		"{rbac: {create: false, enabled: true, existingSecret: s}}": {"password"},
 	} {
-		values := "auth: {rbac: {" + rbac + "}}"
-		volumes := volumesOf(t, accepted(t, parse(t, values), "--set", advised(t, values, words)))
-		equal(t, "authentication with "+rbac, strings.Contains(volumes, "muster-password"), words == on)
+		equal(t, values, protection(t, accepted(t, parse(t, "auth: "+values))), expected)
+	}
+}
+
+func TestAValueThatAsksForProtectionInVainIsRefused(t *testing.T) {
+	for _, auth := range []string{
+		"enabled: true, rootPassword: open-sesame",
+		"enabled: true, rootPassword: open-sesame, rbac: {create: false}",
+		"existingSecret: s, rbac: {enabled: false}",
+		"rbac: {create: false, rootPassword: open-sesame}",
+		"rbac: {create: false, password: open-sesame}",
+		"rbac: {enabled: false, existingSecret: s, allowNoneAuthentication: false}",
+	} {
+		values := "auth: {" + auth + "}"
+		manifest := accepted(t, parse(t, values), "--set", advised(t, values, "To keep etcd open"))
+		equal(t, values, protection(t, manifest), []string(nil))
+	}
+	for _, path := range []string{"auth.tls.enabled", "auth.client.useAutoTLS", "auth.peer.existingSecret"} {
+		_, manifest := afterOneRound(t, nested(tree{"auth.rbac.create": false, path: true}))
+		equal(t, path, protection(t, manifest), []string{"tls"})
 	}
 }
 
@@ -48,7 +87,7 @@ func TestAdviceForAPasswordInAVariableKeepsIt(t *testing.T) {
 }
 
 func TestAdviceForClientCertificatesKeepsThem(t *testing.T) {
-	_, manifest := afterOneRound(t, parse(t, "auth: {client: {secureTransport: true, enableAuthentication: true}}"))
+	_, manifest := afterOneRound(t, parse(t, "auth: {rbac: {create: false}, client: {secureTransport: true, enableAuthentication: true}}"))
 	contains(t, volumesOf(t, manifest), "muster-tls")
 	refusals, _ := inParent(t, parse(t, `extraEnvVars: [{name: ETCD_CLIENT_CERT_AUTH, value: "true"}]`))
 	contains(t, refusals, "use etcd.tls.mode")

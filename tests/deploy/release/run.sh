@@ -159,7 +159,7 @@ test_signatures() {
 test_etcd_chart() {
 	pull_secret chart
 	"$helm" install etcd "oci://$REGISTRY/charts/muster-etcd" --version "$VERSION" --namespace chart \
-		--set 'global.imagePullSecrets={registry}' --wait --timeout 3m
+		--set 'global.imagePullSecrets={registry},auth.rbac.create=false' --wait --timeout 3m
 	"$helm" test etcd --namespace chart
 	has_released_agent chart
 	same "the chart's members" 3 "$(etcdctl chart member list | wc -l)"

@@ -8,6 +8,9 @@ use tokio::process::Command;
 
 use crate::ctx::Ctx;
 
+/// The value with which the etcd chart runs without a password or TLS.
+pub(crate) const OPEN: &str = "--set=auth.rbac.create=false";
+
 /// One release of a chart.
 #[derive(Clone)]
 pub(crate) struct Helm {

@@ -1,4 +1,5 @@
 # Written for an early version of Bitnami's chart, and never tidied.
+auth: {rbac: {enabled: false}}
 statefulset: {replicaCount: 5}
 resources: {limits: {}, requests: {}}
 tolerations: {}

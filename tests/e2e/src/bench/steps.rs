@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::etcd::connect;
-use crate::helm::Helm;
+use crate::helm::{Helm, OPEN};
 use crate::judge;
 use crate::plain;
 use crate::wait::{secs, until, until_every};
@@ -78,7 +78,7 @@ pub(super) async fn chart(cx: &Ctx, name: &str) -> Result<(String, f64)> {
     );
     let values = format!("fullnameOverride={name},image.tag={},persistence.size=1Gi", cx.version);
     let start = Instant::now();
-    helm.send("install", &["--set", &values]).await?;
+    helm.send("install", &[OPEN, "--set", &values]).await?;
     wait(&cluster, 3).await?;
     let seconds = start.elapsed().as_secs_f64();
     helm.run("uninstall", &[]).await?;

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::Helm;
+use crate::helm::{Helm, OPEN};
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::backups::{object, run_schedule, volume};
 use crate::scenarios::shared::steps::store;
@@ -72,7 +72,7 @@ async fn with_chart(cx: &Ctx) -> Result<()> {
         let saving = format!("--set-json=disasterRecovery={saving}");
         helm.apply(
             "upgrade",
-            &["--install", "--set=fullnameOverride=demo,replicaCount=1", &saving],
+            &["--install", OPEN, "--set=fullnameOverride=demo,replicaCount=1", &saving],
         )
         .await
     };
@@ -86,7 +86,7 @@ async fn after_restore(cx: &Ctx) -> Result<()> {
     let saving = format!("--set-json=disasterRecovery={saving}");
     let values = "--set=fullnameOverride=demo,replicaCount=1";
     cx.kubectl.apply(&volume("1Gi")).await?;
-    helm.apply("install", &[values, &saving]).await?;
+    helm.apply("install", &[OPEN, values, &saving]).await?;
     let on_node = fill_small_store(&cx.cluster("demo").without_tls(), "3500k").await?;
     let inherited = run_schedule(cx, CRON_JOB, "third").await?;
     helm.run("uninstall", &[]).await?;
@@ -94,8 +94,11 @@ async fn after_restore(cx: &Ctx) -> Result<()> {
         .run_line("delete pvc/data-demo-0 configmap/demo-birth")
         .await?;
     cx.watch.given_up("demo");
-    helm.apply("install", &[values, &saving, "--set=startFromSnapshot.enabled=true"])
-        .await?;
+    helm.apply(
+        "install",
+        &[OPEN, values, &saving, "--set=startFromSnapshot.enabled=true"],
+    )
+    .await?;
     for job in ["fourth", "fifth", "sixth"] {
         run_schedule(cx, CRON_JOB, job).await?;
     }

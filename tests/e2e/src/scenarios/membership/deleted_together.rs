@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::Helm;
+use crate::helm::{Helm, OPEN};
 use crate::injector::Injector;
 use crate::scenario::{Scenario, Tool, Variant, scenario};
 use crate::scenarios::shared::joint_deletion::{ROWS, play};
@@ -80,7 +80,7 @@ async fn chart(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo").without_tls();
     let values = format!("fullnameOverride=demo,image.tag={},replicaCount=3", cx.version);
     let helm = Helm::new(cx, "demo", "deploy/etcd-chart").await?;
-    helm.apply("install", &["--set", &values]).await?;
+    helm.apply("install", &[OPEN, "--set", &values]).await?;
     cluster.converged(3, secs(180)).await?;
     let mut losses = Vec::new();
     for row in ROWS {

@@ -95,7 +95,7 @@ impl<'a> Application<'a> {
         self.kubectl.get(&object).await
     }
 
-    async fn status(&self) -> Result<Value> {
+    pub(super) async fn status(&self) -> Result<Value> {
         Ok(self.object().await?.context("no Application")?["status"].take())
     }
 

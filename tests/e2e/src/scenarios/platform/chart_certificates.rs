@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result, ensure};
 use muster_api::Reason;
 use serde_json::json;
 
-use super::shell::{Shell, code};
+use super::shell::{CHART_GUIDE, Shell, code};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::helm::Helm;
@@ -29,7 +29,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "chart-new-ca-ephemeral",
-        "the same without persistence, where the guide's commands keep the data",
+        "the same without persistence and during a rollout, where the guide's commands keep the data",
         new_ca_without_persistence
     )
     .alone()
@@ -37,17 +37,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .within(900),
     scenario!(
         Hard,
-        "chart-lasting-ca",
-        "the guide's CA and the certificates are renewed, and new clients still connect",
-        lasting_ca
-    )
-    .alone()
-    .needs(&[Tool::Helm, Tool::CertManager])
-    .within(600),
-    scenario!(
-        Hard,
         "chart-prolonged-ca",
-        "the upgrade guide's steps make a CA with cert-manager's defaults last, without a warning",
+        "the guide's steps make a CA with cert-manager's defaults last, and stop if it has a new key already",
         prolonged_ca
     )
     .alone()
@@ -62,14 +53,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .needs(&[Tool::Helm, Tool::CertManager]),
 ];
 
-const CERTIFICATES: [&str; 4] = [
+pub(super) const CERTIFICATES: [&str; 4] = [
     "etcd-server-issued",
     "etcd-peer-issued",
     "etcd-agent-issued",
     "etcd-client-issued",
 ];
 /// The time for the kubelet to mount a changed Secret, and for the agent to notice.
-const MOUNT_SECONDS: u64 = 120;
+pub(super) const MOUNT_SECONDS: u64 = 120;
 
 async fn new_ca(cx: &Ctx) -> Result<()> {
     let (cluster, before, note) = lock_clients_out(cx, "persistence.enabled=true").await?;
@@ -92,11 +83,23 @@ async fn new_ca_without_persistence(cx: &Ctx) -> Result<()> {
     let (cluster, before, note) = lock_clients_out(cx, "persistence.enabled=false").await?;
     let page = "guides/etcd-chart-recovery.md";
     ensure!(note.contains(page) && !note.contains("kubectl delete"), "{note}");
-    Shell::new(cx, &[])
-        .await?
-        .run(&code(cx, page, "kubectl debug")?)
+    cx.step("a rolling restart stalls at its first pod, and leaves the others outdated");
+    let first = cluster.pod(2).await?.uid;
+    cx.kubectl.run_line("rollout restart statefulset etcd").await?;
+    until("the new pod", secs(180), async || {
+        let pod = cluster.pod(2).await?;
+        ensure!(pod.uid != first && pod.ip.is_some(), "{pod:?}");
+        Ok(())
+    })
+    .await?;
+    let shell = Shell::new(cx, &[]).await?;
+    shell.run(&code(cx, page, "kubectl debug")?).await?;
+    cx.kubectl
+        .run_line("rollout status statefulset etcd --timeout=3m")
         .await?;
-    is_cured(&cluster, &before).await
+    let after = cluster.converged(3, secs(60)).await?;
+    ensure!(after.cluster_id == before.cluster_id, "{before:?} became {after:?}");
+    cluster.check_data("before").await
 }
 
 /// Installs the chart with a CA that has cert-manager's defaults, and renews that. Returns the message that each seat ends up with.
@@ -149,33 +152,15 @@ async fn is_cured(cluster: &Cluster<'_>, before: &Settled) -> Result<()> {
     cluster.check_data("before").await
 }
 
-async fn lasting_ca(cx: &Ctx) -> Result<()> {
-    cx.world.bed.call(&["cert-manager", "up"]).await?;
-    let shell = Shell::new(cx, &[]).await?;
-    let manifests = code(cx, "guides/etcd-chart.md", "rotationPolicy: Never}")?;
-    shell
-        .run(&format!("kubectl apply -f - <<'END'\n{manifests}END"))
-        .await?;
-    let (cluster, _) = install(cx, "tls.issuerRef.name=etcd-ca").await?;
-    renew(cx, &["etcd-ca"]).await?;
-    renew(cx, &CERTIFICATES).await?;
-    let renewed = tls::secret(cx, "etcd-client-issued").await?;
-    let ip = cluster.pod(0).await?.ip.context("no address")?;
-    holds("new clients to connect", secs(MOUNT_SECONDS), async || {
-        let stream = tokio::net::TcpStream::connect((ip.as_str(), 2379)).await?;
-        let range = json!({ "key": "YQ==" });
-        tls::post(stream, &renewed, "localhost", "/v3/kv/range", None, &range).await?;
-        tokio::time::sleep(secs(2)).await;
-        Ok(())
-    })
-    .await?;
-    Plugin::new(cx)?.tell("doctor etcd").await.map(drop)
-}
-
 async fn prolonged_ca(cx: &Ctx) -> Result<()> {
     cx.world.bed.call(&["cert-manager", "up"]).await?;
     tls::issuer(cx).await?;
     let (cluster, before) = install(cx, "tls.issuerRef.name=ca").await?;
+    let shell = Shell::new(cx, &[]).await?;
+    let verify = code(cx, CHART_GUIDE, "openssl verify")?
+        .replace("CA_SECRET", "company")
+        .replace("NAME", "etcd");
+    shell.run(&verify).await?;
     let old = tls::secret(cx, "company").await?;
     let edit = json!({ "spec": { "duration": "87600h", "privateKey": { "rotationPolicy": "Never" } } });
     let patch = format!("patch certificate company --type=merge --patch {edit}");
@@ -184,13 +169,18 @@ async fn prolonged_ca(cx: &Ctx) -> Result<()> {
     let new = tls::secret(cx, "company").await?;
     ensure!(new["tls.key"] == old["tls.key"], "the CA has a new key");
     renew(cx, &CERTIFICATES).await?;
-    for line in [
-        "rollout restart statefulset etcd",
-        "rollout status statefulset etcd --timeout=3m",
-    ] {
-        cx.kubectl.run_line(line).await?;
-    }
-    is_cured(&cluster, &before).await
+    is_cured(&cluster, &before).await?;
+    cx.step("the CA gets a new key, which no certificate has yet");
+    let edit = json!({ "spec": { "privateKey": { "rotationPolicy": "Always" } } });
+    cx.kubectl
+        .run_line(&format!("patch certificate company --type=merge --patch {edit}"))
+        .await?;
+    renew(cx, &["company"]).await?;
+    ensure!(
+        shell.run(&verify).await.is_err(),
+        "the guide's check misses the new key"
+    );
+    Ok(())
 }
 
 async fn self_signed(cx: &Ctx) -> Result<()> {
@@ -211,7 +201,7 @@ async fn self_signed(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-async fn install<'a>(cx: &'a Ctx, values: &str) -> Result<(Cluster<'a>, Settled)> {
+pub(super) async fn install<'a>(cx: &'a Ctx, values: &str) -> Result<(Cluster<'a>, Settled)> {
     let helm = Helm::new(cx, "etcd", "deploy/etcd-chart").await?;
     helm.apply("install", &["--set", "tls.mode=CertManager", "--set", values])
         .await?;
@@ -222,7 +212,7 @@ async fn install<'a>(cx: &'a Ctx, values: &str) -> Result<(Cluster<'a>, Settled)
 }
 
 /// Triggers renewals as `cmctl renew` does, and waits for them. Each Certificate's Secret has its name.
-async fn renew(cx: &Ctx, certificates: &[&str]) -> Result<()> {
+pub(super) async fn renew(cx: &Ctx, certificates: &[&str]) -> Result<()> {
     let issuing = json!({ "type": "Issuing", "status": "True", "reason": "ManuallyTriggered" });
     let patch = json!([{ "op": "add", "path": "/status/conditions/-", "value": issuing }]).to_string();
     for name in certificates {

@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 
 use crate::ctx::Ctx;
-use crate::helm::Helm;
+use crate::helm::{Helm, OPEN};
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::backups::{run_schedule, volume};
 use crate::scenarios::shared::plugin::Plugin;
@@ -24,7 +24,7 @@ async fn snapshots_fail(cx: &Ctx) -> Result<()> {
     let values = "replicaCount=1,disasterRecovery.enabled=true,disasterRecovery.pvc.existingClaim=backups,\
         disasterRecovery.cronjob.schedule=0 0 29 2 *";
     let helm = Helm::new(cx, "etcd", "deploy/etcd-chart").await?;
-    helm.send("install", &["--set", values]).await?;
+    helm.send("install", &[OPEN, "--set", values]).await?;
     cx.cluster("etcd").without_tls().converged(1, secs(120)).await?;
     run_schedule(cx, "etcd-snapshotter", "first").await?;
     plugin.tell("doctor etcd").await?;

@@ -5,6 +5,7 @@ mod argocd;
 mod assigned_user_ids;
 mod busy_node;
 mod chart_certificates;
+mod chart_lasting_ca;
 mod connection_flood;
 mod corrections;
 mod dashboards;
@@ -60,6 +61,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     helm::SCENARIOS,
     etcd_chart::SCENARIOS,
     chart_certificates::SCENARIOS,
+    chart_lasting_ca::SCENARIOS,
     network_policy::SCENARIOS,
     plugin::SCENARIOS,
 ];

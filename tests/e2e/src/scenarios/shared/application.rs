@@ -1,12 +1,20 @@
 //! An application that has nothing but a user's Secret.
 
+use std::sync::Arc;
+
 use anyhow::{Context as _, Result, ensure};
 use etcd_client::{Certificate, Client, ConnectOptions, Identity, TlsOptions};
+use http_body_util::{BodyExt as _, Full};
+use hyper::Request;
+use hyper::body::Bytes;
+use hyper_util::rt::{TokioExecutor, TokioIo};
 use k8s_openapi::ByteString;
+use rustls::pki_types::ServerName;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
 
-use super::tls::{Files, ask, post, secret};
+use super::tls::{Files, ask, connector, post, secret};
 use crate::cluster::Cluster;
 use crate::wait::secs;
 
@@ -58,6 +66,25 @@ impl<'a> Application<'a> {
     pub(crate) async fn get(&self, key: &str) -> Result<()> {
         self.connect().await?.get(key, None).await?;
         Ok(())
+    }
+
+    /// Reads a short key with a `range_end` that is present but empty, which client libraries leave out. Returns the raw response.
+    pub(crate) async fn get_with_empty_end(&self, key: &str) -> Result<String> {
+        let length = u8::try_from(key.len())?;
+        // gRPC's frame header, and the fields 1 and 2 of a RangeRequest.
+        let frame = [&[0, 0, 0, 0, length + 4, 0x0a, length], key.as_bytes(), &[0x12, 0]].concat();
+        let request = Request::post(format!("https://{}/etcdserverpb.KV/Range", self.host()?))
+            .header("content-type", "application/grpc")
+            .body(Full::new(Bytes::from(frame)))?;
+        let mut config = (**connector(self.text("ca.crt")?.as_bytes(), Some(&self.files))?.config()).clone();
+        config.alpn_protocols = vec![b"h2".into()];
+        let stream = TcpStream::connect(self.cluster.address(0).await?).await?;
+        let stream = TlsConnector::from(Arc::new(config)).connect(ServerName::try_from(self.host()?)?, stream);
+        let (mut sender, connection) =
+            hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(stream.await?)).await?;
+        tokio::spawn(connection);
+        let body = sender.send_request(request).await?.into_body().collect().await?;
+        Ok(String::from_utf8_lossy(&body.to_bytes()).into_owned())
     }
 
     /// Logs in at the JSON gateway, and writes there.

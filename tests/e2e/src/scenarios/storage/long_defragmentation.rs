@@ -16,7 +16,7 @@ use crate::agent;
 use crate::cgroup::Cgroup;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::Helm;
+use crate::helm::{Helm, OPEN};
 use crate::scenario::{Scenario, Tool, Variant, scenario};
 use crate::scenarios::shared::many_keys::{fill_with_spare, free_spare_keys, metric, small_files};
 use crate::scenarios::shared::plugin::Plugin;
@@ -81,7 +81,7 @@ async fn automatic(cx: &Ctx) -> Result<()> {
     let values = format!("fullnameOverride=demo,image.tag={},replicaCount=3", cx.version);
     let quota = "extraEnvVars[0].name=ETCD_QUOTA_BACKEND_BYTES,extraEnvVars[0].value=600000000";
     let helm = Helm::new(cx, "demo", "deploy/etcd-chart").await?;
-    helm.apply("install", &["--set", &values, "--set-string", quota])
+    helm.apply("install", &[OPEN, "--set", &values, "--set-string", quota])
         .await?;
     let before = cluster.converged(3, secs(180)).await?;
     fill_with_spare(&cluster, LIVE, SPARE, 1_000).await?;

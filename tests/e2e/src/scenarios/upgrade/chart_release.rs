@@ -51,7 +51,9 @@ async fn run(cx: &Ctx) -> Result<()> {
 async fn install(cluster: &Cluster<'_>, chart: &str, values: &[&str]) -> Result<()> {
     let helm = Helm::new(cluster.cx, "demo", chart).await?;
     let tag = format!("--set=agent.image.tag={}", setting(EARLIER)?);
-    helm.apply("install", &[values, &[&tag]].concat()).await?;
+    // The earlier chart's own etcd is not on the nodes.
+    let etcd = format!("--set=image.tag={}", cluster.cx.version);
+    helm.apply("install", &[values, &[&tag, &etcd]].concat()).await?;
     cluster.converged(3, secs(30)).await?;
     cluster.put_data("before").await
 }

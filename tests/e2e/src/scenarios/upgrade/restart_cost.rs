@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use super::version_skew::{EARLIER, setting};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::Helm;
+use crate::helm::{Helm, OPEN};
 use crate::procs;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::wait::{secs, until};
@@ -33,8 +33,7 @@ async fn run(cx: &Ctx) -> Result<()> {
     for (cluster, tag) in clusters.iter().zip(["", &earlier]) {
         let values = format!("fullnameOverride={},agent.image.tag={tag}", cluster.name());
         let helm = Helm::new(cx, cluster.name(), "deploy/etcd-chart").await?;
-        helm.apply("install", &["--set-string", &values, "--set", "auth.rbac.create=false"])
-            .await?;
+        helm.apply("install", &["--set-string", &values, OPEN]).await?;
         cluster.converged(3, secs(60)).await?;
     }
     cx.watch.pause(true);

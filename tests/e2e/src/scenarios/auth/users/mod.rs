@@ -23,6 +23,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         users
     )
     .within(600),
+    scenario!(Main, "users-apart", "a read with an empty range end gets no key of another user", apart).per_commit(&[Variant::Default]),
     scenario!(
         Hard,
         "users-limit",
@@ -59,6 +60,20 @@ async fn gone(cx: &Ctx, object: &str) -> Result<()> {
         Ok(())
     })
     .await
+}
+
+async fn apart(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo").with_tls();
+    let declared = [user("a", "Certificate"), user("b", "Certificate")];
+    cx.kubectl.apply(&manifest(&cluster, 1, &declared)).await?;
+    cluster.converged(1, secs(120)).await?;
+    in_force(&cluster, 2, IN_FORCE).await?;
+    Application::of(&cluster, "demo-user-b").await?.put("/b/theirs").await?;
+    let reader = Application::of(&cluster, "demo-user-a").await?;
+    reader.put("/a/own").await?;
+    let read = reader.get_with_empty_end("/a/own").await?;
+    ensure!(read.contains("/a/own") && !read.contains("/b/theirs"), "{read:?}");
+    Ok(())
 }
 
 async fn users(cx: &Ctx) -> Result<()> {

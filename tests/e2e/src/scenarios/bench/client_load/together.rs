@@ -47,7 +47,7 @@ pub(super) async fn measure(cx: &Ctx) -> Result<()> {
     for size in [3, 5] {
         for (change, rounds) in [("Assisted", percent()?.div_ceil(10)), ("Standard", 1)] {
             let values = format!(
-                "fullnameOverride=demo,image.tag={},replicaCount={size},leaderChange={change}",
+                "auth.rbac.create=false,fullnameOverride=demo,image.tag={},replicaCount={size},leaderChange={change}",
                 cx.version
             );
             helm.apply(std::mem::replace(&mut verb, "upgrade"), &["--set", &values])

@@ -8,6 +8,7 @@ use super::release::Release;
 use crate::cluster::By;
 use crate::ctx::Ctx;
 use crate::injector::{Injector, idle_container};
+use crate::scenarios::platform::shell::{self, CHART_GUIDE, Shell};
 use crate::scenarios::shared::volumes::lose_volume;
 use crate::wait::{secs, until};
 
@@ -128,5 +129,20 @@ pub(super) async fn full(cx: &Ctx) -> Result<()> {
         Ok(notes)
     });
     cx.note(advice.await?);
+    Ok(())
+}
+
+pub(super) async fn used_up_quota(cx: &Ctx) -> Result<()> {
+    let mut release = Release::new(cx, &[]).await?;
+    release.install_one().await?;
+    cx.kubectl.run_line("create quota full --hard=pods=1").await?;
+    let upgraded = release.helm.send("upgrade", &["--reuse-values", "--timeout=15s"]).await;
+    ensure!(upgraded.is_err(), "the check has run");
+    let describe = shell::code(cx, CHART_GUIDE, "kubectl describe job")?;
+    let shown = Shell::new(cx, &[])
+        .await?
+        .run(&describe.replace("NAME", "shop-etcd"))
+        .await?;
+    ensure!(shown.contains("exceeded quota"), "{shown}");
     Ok(())
 }

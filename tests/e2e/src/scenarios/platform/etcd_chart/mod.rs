@@ -7,6 +7,7 @@ mod circumstances;
 mod corrections;
 mod flux;
 mod misspelled_class;
+mod open_release;
 mod other_tools;
 mod outages;
 mod password;
@@ -80,7 +81,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-other-class", "the check's commands move all members to another StorageClass", corrections::other_class).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-misspelled-class", "the guide's move to a misspelled StorageClass stops at a member for which the check accepts the correction", misspelled_class::run).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-stuck-checked", "Helm 3's repeated rollback keeps an affinity, and the guide's steps remove it", stuck_rollouts::checked).needs(&[Tool::Helm, Tool::Helm3]).within(720),
-    scenario!(Hard, "chart-stuck-outage", "the same after the log's further commands have cost the quorum", stuck_rollouts::outage).needs(&[Tool::Helm, Tool::Helm3]).within(720),
+    scenario!(Hard, "chart-stuck-outage", "the same with the check's log alone, which keeps the quorum", stuck_rollouts::from_the_log).needs(&[Tool::Helm, Tool::Helm3]).within(720),
+    scenario!(Hard, "chart-stuck-crash", "a member crashes during a stuck rollout, which from Kubernetes 1.37 on replaces it; a rollback ends the outage", stuck_rollouts::crash).needs(&[Tool::Helm]).within(720),
+    scenario!(Hard, "chart-stuck-crash-ephemeral", "the same without persistence: the last copy stays, and the guide's steps recover from it", stuck_rollouts::crash_without_persistence).needs(&[Tool::Helm]).within(720),
+    scenario!(Hard, "chart-quota", "a used-up ResourceQuota leaves the check without a pod, and the guide's command says so", circumstances::used_up_quota).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-readme", "the README's installation demands its password, and repeating it does not overwrite that of the kept data", open_release::first_install).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-open", "the upgrade of an open release stays open or is refused, and can be rolled back", open_release::with_helm).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-open-flux", "the same under Flux", open_release::under_flux).needs(&[Tool::Helm, Tool::Flux]).within(600),
+    scenario!(Hard, "chart-open-argocd", "the same under Argo CD", open_release::under_argocd).needs(&[Tool::Helm, Tool::Argocd]).within(600),
     scenario!(Hard, "chart-stuck-flux", "Flux 2.7 keeps a reverted affinity, and the guide's steps remove it", stuck_rollouts::under_flux).needs(&[Tool::Helm, Tool::Flux]).within(900),
     scenario!(Hard, "chart-stuck-server-side", "Helm 4, with the apply method of the guide's HelmRelease, removes a reverted affinity from a release of Helm 3", stuck_rollouts::server_side).needs(&[Tool::Helm, Tool::Helm3]),
     scenario!(Hard, "chart-forced", "the birth record returns after helm upgrade --force, so a lost volume starts no empty cluster", circumstances::forced).needs(&[Tool::Helm]),

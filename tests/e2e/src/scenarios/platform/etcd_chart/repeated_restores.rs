@@ -8,7 +8,7 @@ use super::release::Release;
 use super::snapshots_on_pvc::discard;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::Helm;
+use crate::helm::{Helm, OPEN};
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::backups::{named_volume, run_schedule, volume};
 use crate::scenarios::shared::contents::Contents;
@@ -20,6 +20,7 @@ const RESTORE_JOBS: &str = "--selector etcd.etcd.io/backup-of=shop-etcd --ignore
 async fn install_origin(cx: &Ctx) -> Result<(Cluster<'_>, String)> {
     cx.kubectl.apply(&volume("1Gi")).await?;
     let values = [
+        OPEN,
         "--set=fullnameOverride=origin,replicaCount=1,disasterRecovery.enabled=true",
         "--set=disasterRecovery.pvc.existingClaim=backups,disasterRecovery.cronjob.schedule=0 0 29 2 *",
     ];

@@ -13,7 +13,7 @@ use crate::ctx::Ctx;
 use crate::helm::Helm;
 use crate::judge::Settled;
 use crate::scenarios::platform::shell::{self, CHART_GUIDE, Shell};
-use crate::wait::{secs, until};
+use crate::wait::{holds, secs, until};
 
 /// No node has this label.
 const LABEL: &str = "example.com/absent";
@@ -124,21 +124,78 @@ pub(super) async fn checked(cx: &Ctx) -> Result<()> {
     stuck.is_repaired(&[1]).await
 }
 
-/// The reader first runs the log's further commands, after which seat 0 has the affinity too.
-pub(super) async fn outage(cx: &Ctx) -> Result<()> {
+/// The reader has only the log. Seat 1 serves throughout, once seat 0 is back.
+pub(super) async fn from_the_log(cx: &Ctx) -> Result<()> {
     let stuck = Stuck::with_helm_3(cx).await?;
     let rest = stuck.roll_back_twice().await?;
-    let commands = rest.split('`').nth(1).context("no further commands")?;
-    let quorum_lost = async {
-        stuck.no_pod_terminates().await?;
-        is_pending(&stuck.release.cluster, 0).await?;
-        let wait = "wait pod/shop-etcd-1 --for=condition=Ready=false --timeout=60s";
-        cx.kubectl.run_line(wait).await.map(drop)
-    };
+    let commands: Vec<_> = rest.split('`').skip(1).step_by(2).collect();
     let shell = Shell::new(cx, &[]).await?;
-    shell.interrupt(commands, quorum_lost).await?;
-    stuck.follow_guide(&shell).await?;
+    let [look, instead, ..] = commands[..] else {
+        bail!("the log has no check: {rest}");
+    };
+    ensure!(
+        shell.run(look).await?.contains(LABEL),
+        "Helm has removed the affinity, so this tests nothing"
+    );
+    stuck.no_pod_terminates().await?;
+    shell.run(instead).await?;
+    stuck.release.helm("upgrade", "", true).await?;
+    stuck.is_repaired(&[1]).await
+}
+
+/// Seat 1 crashes while seat 2 has no node. Returns whether Kubernetes has replaced its pod for that.
+async fn crash_while_stuck<'a>(cx: &'a Ctx, values: &str) -> Result<(Stuck<'a>, bool)> {
+    let stuck = Stuck::new(Release::new(cx, &[values]).await?, async |release| {
+        release.helm("upgrade", &affinity(), false).await?;
+        bail!("nobody waits for the rollout")
+    })
+    .await?;
+    let cluster = stuck.release.cluster;
+    // The kubelet restarts a container at once after its first crash.
+    let is_replaced = until("seat 1 to stay down or to be replaced", secs(120), async || {
+        let pod = cluster.pod(1).await?;
+        if pod.uid == stuck.pods[&cluster.seat(1)] && pod.restarts_of("etcd") < 2 {
+            _ = cx.fault(&format!("kill {} etcd", cluster.path(1))).await;
+            bail!("{pod:?}");
+        }
+        Ok(pod.uid != stuck.pods[&cluster.seat(1)])
+    })
+    .await?;
+    cx.note(format!("Kubernetes has replaced the crashed pod: {is_replaced}"));
+    Ok((stuck, is_replaced))
+}
+
+pub(super) async fn crash(cx: &Ctx) -> Result<()> {
+    let (stuck, is_replaced) = crash_while_stuck(cx, "").await?;
+    if is_replaced {
+        is_pending(&stuck.release.cluster, 0).await?;
+    }
+    stuck.release.helm.run("rollback", &["1"]).await?;
     stuck.is_repaired(&[]).await
+}
+
+pub(super) async fn crash_without_persistence(cx: &Ctx) -> Result<()> {
+    let (stuck, is_replaced) = crash_while_stuck(cx, "etcd.persistence.enabled=false").await?;
+    let cluster = stuck.release.cluster;
+    holds("the last copy to stay", secs(45), async || {
+        let pod = cluster.pod(0).await?;
+        ensure!(pod.uid == stuck.pods[&cluster.seat(0)] && !pod.terminating, "{pod:?}");
+        Ok(())
+    })
+    .await?;
+    let shell = Shell::new(cx, &[cx.path_from("helm.sh", &[]).await?]).await?;
+    let steps = shell::code(cx, "guides/etcd-chart-recovery.md", "--no-hooks")?;
+    let steps = steps
+        .replace("rollback etcd REVISION", "rollback shop 1")
+        .replace("recover etcd", "recover shop-etcd --yes");
+    if is_replaced {
+        cx.watch.given_up(cluster.name());
+        shell.run(&steps).await?;
+    } else {
+        shell.run(steps.lines().next().context("no rollback")?).await?;
+    }
+    cluster.converged(3, secs(180)).await?;
+    cluster.check_data("before").await
 }
 
 pub(super) async fn under_flux(cx: &Ctx) -> Result<()> {
