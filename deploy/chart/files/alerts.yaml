@@ -312,7 +312,7 @@ groups:
       max by (namespace, cluster, pod) (
         muster_agent_seat{job="muster-agent", phase!~"Voter|Left|Refused|Lost"}
         or
-        muster_agent_seat{job="muster-agent", phase="Voter", reason=~"ApiServer.*|CannotServe|DiskStalled|EtcdNotAnswering|QuorumAtRisk|WritingBirthRecord"}
+        muster_agent_seat{job="muster-agent", phase="Voter", reason=~"ApiServer.*|CannotServe|CertificateUnusable|DiskStalled|EtcdNotAnswering|QuorumAtRisk|WritingBirthRecord"}
       )
     for: 15m
     labels:

@@ -352,6 +352,7 @@ mod tests {
 
     fn report() -> StatusReport {
         StatusReport {
+            certificate_is_unusable: false,
             cluster: "c".into(),
             namespace: Some("ns".into()),
             seat: 1,
