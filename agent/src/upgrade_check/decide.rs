@@ -249,15 +249,14 @@ impl Found {
     fn check_partition(&self, names: &Names, change: &Change) -> Result<(), Refusal> {
         let partition = self.partition();
         let kept = self.replicas().min(change.replicas);
-        let is_repair = !(0..kept).all(|seat| self.serves(seat));
+        let is_repair = !(0..kept).all(|seat| self.serves(seat)) || !self.replaced_at_once(kept).is_empty();
         let is_scale_down = change.replicas < self.replicas() && partition == change.replicas;
         if partition < kept || !self.rolls(change) || is_repair || is_scale_down {
             return Ok(());
         }
         // No check runs when the rollout resumes.
         let may_end = |seat: u32| self.check_gate(names, change, Act::EndPod(seat), 0..0).is_ok();
-        let are_all_up = Votes::of(self).down == 0 && self.replaced_at_once(kept).len() < 2;
-        let is_safe = are_all_up && (0..self.replicas()).all(may_end);
+        let is_safe = Votes::of(self).down == 0 && (0..self.replicas()).all(may_end);
         let cause =
             "the change would reach no running pod, because a partition or OnDelete pauses the StatefulSet's rollout";
         Err(Risky.because(cause).with(is_safe.then_some(Cure::ResumeRollout)))
@@ -409,6 +408,10 @@ impl Found {
         for (seat, pod) in self.pods.iter().filter(|(seat, _)| votes.may_vote(**seat)) {
             let mut facts = pod.facts.clone();
             facts.has_leader = pod.has_leader();
+            if ephemeral && pod.never_ran {
+                // It has as little data as a pod without a node.
+                facts.scheduled = false;
+            }
             pods.insert(*seat, facts);
         }
         for seat in awaited {

@@ -113,6 +113,8 @@ pub(super) struct FoundPod {
     pub(super) revision: Option<String>,
     /// Whether the etcd container is not running, or has exited recently.
     pub(super) fails: bool,
+    /// Whether the etcd container has never started.
+    pub(super) never_ran: bool,
     /// Whether the agent container is reported as running but does not respond, as on a lost node.
     pub(super) is_unreachable: bool,
     /// The etcd version in its image's tag.
@@ -274,11 +276,14 @@ impl Found {
         seat >= self.partition() && self.pods.get(&seat).is_some_and(differs)
     }
 
-    /// Whether no pod shows which version has run: there is none, or a rollout has stopped at the only one.
+    /// Whether no pod shows which version has run: there is none, or a rollout has replaced them all without ever finishing.
     pub(super) fn is_untried(&self) -> bool {
-        let only = self.set.as_ref().filter(|set| set.replicas == 1);
+        let set = self
+            .set
+            .as_ref()
+            .filter(|set| set.replicas == 1 || self.replaces_unready);
         self.pods
             .values()
-            .all(|pod| only.is_some_and(|set| pod.revision != set.current_revision))
+            .all(|pod| set.is_some_and(|set| pod.revision != set.current_revision))
     }
 }

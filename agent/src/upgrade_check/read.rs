@@ -150,6 +150,7 @@ async fn of_pod(pod: &DynamicObject) -> FoundPod {
     let is_available = conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True");
     FoundPod {
         is_available,
+        never_ran: etcd["state"]["waiting"].is_object() && etcd["restartCount"] == 0 && exited.is_none(),
         is_unreachable: report.is_none() && agent["state"]["running"].is_object(),
         fails: etcd["state"]["running"].is_null() || exited.is_some_and(|at| at > Timestamp::now() - CRASH_LOOP_WINDOW),
         version: named(&spec["containers"], "etcd")["image"]

@@ -235,7 +235,10 @@ fn a_scale_up_without_room_can_be_taken_back() {
 
 #[test]
 fn a_failing_member_gets_the_new_template_first_unless_that_costs_data() {
-    healthy(3).down(0).rolling().expect_refusal("first: [0], leaving: []");
+    healthy(3)
+        .down(0)
+        .rolling()
+        .expect_refusal("first: [0], in_turn: [], leaving: []");
     healthy(3).ephemeral().down(1).rolling().expect_refusal("first: [1]");
     healthy(3)
         .down(0)

@@ -125,7 +125,12 @@ impl World {
         {
             let template = self.pods[&survivor];
             self.sick = None;
-            self.apply(Values { template, ..values });
+            let replicas = self.voters();
+            self.apply(Values {
+                replicas,
+                template,
+                ..values
+            });
             self.voters = [survivor].into();
             self.emptied.clear();
             self.settle();
@@ -194,11 +199,13 @@ impl World {
             return Ok(());
         }
         let failing: Vec<_> = self.voters.iter().copied().filter(|seat| !self.works(*seat)).collect();
-        let steps = [
-            Step::DeletePods(failing.clone()),
-            Step::AwaitReady(failing),
-            Step::Partition(0),
-        ];
+        let mut steps = vec![Step::DeletePods(failing.clone()), Step::AwaitReady(failing)];
+        for seat in self.found().replaced_at_once(values.replicas) {
+            if self.works(seat) && self.has_quorum() {
+                steps.extend([Step::DeletePods(vec![seat]), Step::AwaitReady(vec![seat])]);
+            }
+        }
+        steps.push(Step::Partition(0));
         steps.iter().try_for_each(|step| self.follow(step, values))
     }
 
@@ -456,6 +463,7 @@ impl World {
         pod.facts.ready = serves || pod.is_available;
         pod.fails = !self.works(seat) && fault != Some(Fault::Waits);
         pod.is_ephemeral = self.ephemeral;
+        pod.never_ran = matches!(fault, Some(Fault::NoAgent | Fault::NoPassword | Fault::NoImage));
         pod.revision = Some(template.digest());
         pod.version = template.version().parse().ok();
         pod.has_password = template.fault == Some(Fault::NoPassword);

@@ -17,6 +17,8 @@ use muster_membership::{Absence, Deletion, Observed, PlannedRestart, RestartPurp
 
 use super::parse::{number, since};
 
+pub(super) const KEYS: [&str; 6] = ["grace", "absent", "links", "defragmentation", "renewal", "rollout"];
+
 /// Applies one line.
 pub(super) fn change(o: &mut Observed, key: &str, value: &str, now: Time) -> Result<(), String> {
     if key == "defragmentation" || key == "renewal" {

@@ -174,9 +174,7 @@ impl Scene {
             "list" => o.list = reading(value, list)?,
             "own list" => (o.local_list, o.local_list_index) = (Some(list(value)?), Some(100)),
             "rollback" | "progress" => rollback::change(o, key, value)?,
-            "grace" | "absent" | "links" | "defragmentation" | "renewal" | "rollout" => {
-                deletion::change(o, key, value, self.now)?
-            }
+            _ if deletion::KEYS.contains(&key) => deletion::change(o, key, value, self.now)?,
             "differs" | "repair" => difference::change(o, key, value, self.now)?,
             "refusal" => o.refusal = (value != "none").then(|| value.to_owned()),
             "removal refused" => o.removal_refused_at = (value == "now").then_some(self.now),

@@ -9,7 +9,7 @@ creating:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     conditions:
     - lastTransitionTime: "2025-01-01T00:00:00Z"
@@ -57,7 +57,7 @@ creating:
     replicas: 0
     selector: etcd.etcd.io/cluster=db
     summary: Creating
-    targetVersion: "3.6.15"
+    targetVersion: "3.6.18"
     whenDeleted: Retain
 creating-unschedulable:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -69,7 +69,7 @@ creating-unschedulable:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     conditions:
     - lastTransitionTime: "2025-01-01T00:00:00Z"
@@ -118,7 +118,7 @@ creating-unschedulable:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Creating
-    targetVersion: "3.6.15"
+    targetVersion: "3.6.18"
     whenDeleted: Retain
 deleting:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -131,7 +131,7 @@ deleting:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -185,7 +185,7 @@ deleting:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Ready
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 growing:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -197,7 +197,7 @@ growing:
     size: 5
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -253,7 +253,7 @@ growing:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Growing
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 hibernated:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -265,7 +265,7 @@ hibernated:
     size: 0
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -315,7 +315,7 @@ hibernated:
     replicas: 0
     selector: etcd.etcd.io/cluster=db
     summary: Hibernated
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 hibernating:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -327,7 +327,7 @@ hibernating:
     size: 0
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -377,7 +377,7 @@ hibernating:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Hibernating
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 joining:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -389,7 +389,7 @@ joining:
     size: 5
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -445,7 +445,7 @@ joining:
     replicas: 5
     selector: etcd.etcd.io/cluster=db
     summary: Joining
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 member-unschedulable:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -457,7 +457,7 @@ member-unschedulable:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -518,7 +518,7 @@ member-unschedulable:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Degraded
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 new:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -530,7 +530,7 @@ new:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     observedGeneration: -1
 paused:
@@ -544,7 +544,7 @@ paused:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -606,7 +606,7 @@ paused:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Paused
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 paused-with-change:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -619,7 +619,7 @@ paused-with-change:
     size: 5
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -681,7 +681,7 @@ paused-with-change:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Paused
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 quorum-lost:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -693,7 +693,7 @@ quorum-lost:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -754,7 +754,7 @@ quorum-lost:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: QuorumLost
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 quorum-lost-paused:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -767,7 +767,7 @@ quorum-lost-paused:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -836,7 +836,7 @@ quorum-lost-paused:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: QuorumLost
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 ready:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -848,7 +848,7 @@ ready:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -902,7 +902,7 @@ ready:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Ready
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 ready-stale:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -914,7 +914,7 @@ ready-stale:
     size: 5
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -968,7 +968,7 @@ ready-stale:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Ready
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 shrinking:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -980,7 +980,7 @@ shrinking:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1034,7 +1034,7 @@ shrinking:
     replicas: 5
     selector: etcd.etcd.io/cluster=db
     summary: Shrinking
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 stalled-invalid:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1107,7 +1107,7 @@ stalled-invalid:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Invalid
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 stalled-lost:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1119,7 +1119,7 @@ stalled-lost:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1186,7 +1186,7 @@ stalled-lost:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Lost
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 stalled-rejected:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1198,7 +1198,7 @@ stalled-rejected:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     conditions:
     - lastTransitionTime: "2025-01-01T00:00:00Z"
@@ -1245,7 +1245,7 @@ stalled-retaining:
       whenDeleted: Retain
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1306,7 +1306,7 @@ stalled-retaining:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Refused
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Delete
 stalled-stale:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1318,7 +1318,7 @@ stalled-stale:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1379,7 +1379,7 @@ stalled-stale:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Invalid
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 updating:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1393,7 +1393,7 @@ updating:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1447,7 +1447,7 @@ updating:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Updating
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 updating-last-pod:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1461,7 +1461,7 @@ updating-last-pod:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1522,7 +1522,7 @@ updating-last-pod:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Degraded
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 updating-without-image:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1536,7 +1536,7 @@ updating-without-image:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1597,7 +1597,7 @@ updating-without-image:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Updating
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 upgrading:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1609,7 +1609,7 @@ upgrading:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.16"
+    version: "3.6.19"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1663,8 +1663,8 @@ upgrading:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Updating
-    targetVersion: "3.6.16"
-    version: "3.6.15"
+    targetVersion: "3.6.19"
+    version: "3.6.18"
     whenDeleted: Retain
 waking:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1676,7 +1676,7 @@ waking:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1730,7 +1730,7 @@ waking:
     replicas: 0
     selector: etcd.etcd.io/cluster=db
     summary: Waking
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain
 waking-pods-starting:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1742,7 +1742,7 @@ waking-pods-starting:
     size: 3
     tls:
       mode: Disabled
-    version: "3.6.15"
+    version: "3.6.18"
   status:
     bootstrapped: true
     clusterID: "0000000000000007"
@@ -1797,5 +1797,5 @@ waking-pods-starting:
     replicas: 3
     selector: etcd.etcd.io/cluster=db
     summary: Degraded
-    version: "3.6.15"
+    version: "3.6.18"
     whenDeleted: Retain

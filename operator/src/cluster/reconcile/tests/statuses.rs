@@ -22,7 +22,7 @@ struct World(ApiServer);
 impl World {
     fn new() -> Self {
         let world = Self(ApiServer::default());
-        world.set_spec(&json!({ "size": 3, "version": "3.6.15", "tls": { "mode": "Disabled" } }));
+        world.set_spec(&json!({ "size": 3, "version": "3.6.18", "tls": { "mode": "Disabled" } }));
         world
     }
 
@@ -111,7 +111,7 @@ impl World {
         let seat = |seat| {
             json!({
                 "name": names.pod(seat), "phase": phase, "why": why, "memberID": id(seat), "quorum": quorum,
-                "voters": voters, "version": "3.6.15", "agentVersion": env!("CARGO_PKG_VERSION"),
+                "voters": voters, "version": "3.6.18", "agentVersion": env!("CARGO_PKG_VERSION"),
             })
         };
         let (members, seats): (Vec<_>, Vec<_>) = (0..voters).map(|at| (member(at), seat(at))).unzip();
@@ -148,7 +148,7 @@ async fn creation_and_scaling(golden: &mut Golden) {
 
 async fn rollouts(golden: &mut Golden) {
     let world = World::ready().await;
-    golden.record("upgrading", world.changed(json!({ "version": "3.6.16" })).await);
+    golden.record("upgrading", world.changed(json!({ "version": "3.6.19" })).await);
 
     let world = World::ready().await;
     let options = json!({ "etcdOptions": ["--snapshot-count=5000"] });
@@ -191,7 +191,7 @@ async fn failures(golden: &mut Golden) {
 
     let world = World::ready().await;
     golden.record("stalled-invalid", world.changed(json!({ "version": "3.4.0" })).await);
-    world.set_spec(&json!({ "version": "3.6.15" }));
+    world.set_spec(&json!({ "version": "3.6.18" }));
     golden.record("stalled-stale", world.cluster());
 
     let world = World::new();

@@ -196,7 +196,7 @@ async fn renew_with_its_key(cx: &Ctx) -> Result<()> {
     let old = tls::secret(cx, "company").await?;
     let ca = json!({
         "isCA": true, "commonName": "company", "secretName": "company", "issuerRef": { "name": "self" },
-        "privateKey": { "algorithm": "ECDSA", "encoding": "PKCS8", "rotationPolicy": "Never" },
+        "privateKey": { "algorithm": "ECDSA", "size": 256, "encoding": "PKCS8", "rotationPolicy": "Never" },
     });
     cx.kubectl
         .apply(&object("Issuer", "self", json!({ "selfSigned": {} })))
