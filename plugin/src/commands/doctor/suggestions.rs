@@ -48,7 +48,7 @@ fn long_revisions(detail: &ClusterDetail) -> Option<Suggestion> {
          cjson, such as APISIX and others built on lua-resty-etcd, round them to 14, so their watches can miss writes. \
          gRPC clients are not affected."
             .into(),
-        "If you have such a client, see \"Shorten revisions\" in docs/guides/upgrade-muster.md.".into(),
+        "If you have such a client, see \"Shorten revisions\" in docs/guides/restore.md.".into(),
     ))
 }
 
