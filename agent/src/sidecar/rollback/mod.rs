@@ -1,4 +1,4 @@
-//! The agent's part of a rollback. docs/design/rollback.md follows one through all programs.
+//! The agent's part of a rollback. ARCHITECTURE.md follows one through all programs.
 
 pub(super) mod act;
 pub(super) mod observe;
