@@ -6032,8 +6032,8 @@ spec:
                     type: string
                   storeEnd:
                     description: |-
-                      Last point that the store could have restored, if a release before 0.7.0 took a
-                      snapshot from before it for latestOf. The writes in between are not in this cluster.
+                      Last point that the store could have restored, if this cluster was restored from an
+                      earlier snapshot for latestOf. The writes in between are not in this cluster.
                     nullable: true
                     properties:
                       revision:

@@ -56,8 +56,8 @@ pub struct SnapshotSource {
     /// True if no quorum confirmed the snapshot, so it may be missing writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub doubtful: bool,
-    /// Last point that the store could have restored, if a release before 0.7.0 took a
-    /// snapshot from before it for latestOf. The writes in between are not in this cluster.
+    /// Last point that the store could have restored, if this cluster was restored from an
+    /// earlier snapshot for latestOf. The writes in between are not in this cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store_end: Option<Point>,
 }
