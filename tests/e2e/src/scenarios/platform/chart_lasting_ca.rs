@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::ByteString;
-use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, KeyPair};
+use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, DnValue, IsCa, KeyPair};
 use serde_json::{Value, json};
 
 use super::chart_certificates::{CERTIFICATES, MOUNT_SECONDS, install, renew};
@@ -181,7 +181,9 @@ fn short_lived_ca(expiry: SystemTime) -> Result<Value> {
     let mut params = CertificateParams::default();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.distinguished_name = DistinguishedName::new();
-    params.distinguished_name.push(DnType::CommonName, "company");
+    // Names are compared as bytes, and cert-manager uses this encoding.
+    let name = DnValue::PrintableString("company".try_into()?);
+    params.distinguished_name.push(DnType::CommonName, name);
     params.not_after = expiry.into();
     let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
     let certificate = params.self_signed(&key)?.pem();
