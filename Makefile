@@ -295,6 +295,7 @@ ifneq ($(guest),)
 	@hack/guest/e2e.sh $(JOBS) $(e2e_selection)
 else
 	$(call say,e2e: $(or $(SCENARIO),the $(SUITE) suite$(if $(AREA), of $(AREA)))$(if $(ETCD), with etcd $(ETCD))$(if $(filter 0,$(TLS)), and plain text))
+	@hack/prerequisites.sh tests
 	@$(call program,muster-e2e kubectl-muster)
 	@hack/e2e-programs.sh $(e2e_selection)
 	@hack/on-bed.sh $(e2e) run --jobs $(JOBS) $(e2e_selection)
