@@ -1,4 +1,7 @@
-//! Encrypts and decrypts by piping through the program `age`. The crate of that name would add 71 dependencies.
+//! Encrypts and decrypts by piping through the program `age`.
+//!
+//! The crate of that name (0.13) cannot replace it. It reads no SSH key in PKCS #8 (`BEGIN PRIVATE KEY`). For the hardware keys
+//! `age1tag1…` and `age1tagpq1…` it writes other stanzas (`p256tagv2`), which plugins that know only the program's cannot open.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
