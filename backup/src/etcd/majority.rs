@@ -142,17 +142,7 @@ async fn compare<M: Comparable>(one: &M, other: &M) -> Option<Agreement> {
         return Some(Agreement::Differs);
     }
     let mut reads = AlternatingReads::default();
-    let alternate = async {
-        for member in [one, other].into_iter().cycle() {
-            let Some(revision) = member.read_revision().await else {
-                return;
-            };
-            reads.note(revision);
-            if !reads.needs_more() {
-                return;
-            }
-        }
-    };
+    let alternate = reads.alternate([one, other], false, M::read_revision);
     _ = tokio::time::timeout(TIME_TO_COMPARE, alternate).await;
     reads.agreement()
 }

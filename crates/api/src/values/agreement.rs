@@ -39,8 +39,27 @@ pub struct AlternatingReads {
 }
 
 impl AlternatingReads {
+    /// Reads the two members in turn, until there are enough reads or one fails. With `needs_proof`, an agreement without a proof is
+    /// not enough. The caller cancels this after [`TIME_TO_COMPARE`], and still has the reads so far.
+    pub async fn alternate<M: Copy, F>(&mut self, members: [M; 2], needs_proof: bool, read_revision: impl Fn(M) -> F)
+    where
+        F: Future<Output = Option<i64>>,
+    {
+        for member in members.into_iter().cycle() {
+            let Some(revision) = read_revision(member).await else {
+                return;
+            };
+            self.note(revision);
+            let is_unproven = self.agreement() == Some(Agreement::Agrees) && !self.is_proven();
+            let awaits_proof = needs_proof && is_unproven;
+            if !self.needs_more() && !awaits_proof {
+                return;
+            }
+        }
+    }
+
     /// Records the revision of the next read.
-    pub fn note(&mut self, revision: i64) {
+    fn note(&mut self, revision: i64) {
         if revision < self.last {
             self.decreases += 1;
         } else if revision == self.last && self.reads > 0 {
@@ -52,8 +71,7 @@ impl AlternatingReads {
     }
 
     /// Whether another read is needed. A first decrease doubles their number.
-    #[must_use]
-    pub fn needs_more(&self) -> bool {
+    fn needs_more(&self) -> bool {
         !self.is_proven() && self.decreases < DECREASES && self.reads < READS * (1 + self.decreases)
     }
 
@@ -99,18 +117,40 @@ pub fn with_majority(comparisons: &[Agreement], voters: usize) -> Option<Agreeme
 
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
+    use std::future::ready;
+    use std::pin::pin;
+    use std::task::{Context, Waker};
+
     use super::Agreement::{Agrees, Differs};
     use super::*;
 
     /// The result and the number of reads, if `revision` gives that of each read by its number, and at most `limit` succeed.
     fn compared(limit: i64, revision: impl Fn(i64) -> i64) -> (Option<Agreement>, i64) {
+        alternated(false, limit, revision)
+    }
+
+    fn alternated(needs_proof: bool, limit: i64, revision: impl Fn(i64) -> i64) -> (Option<Agreement>, i64) {
         let mut reads = AlternatingReads::default();
-        let mut count = 0;
-        while reads.needs_more() && count < limit {
-            reads.note(revision(count));
-            count += 1;
-        }
-        (reads.agreement(), count)
+        let count = Cell::new(0);
+        let read = |member: i64| {
+            let number = count.get();
+            assert_eq!(member, number % 2);
+            if number == limit {
+                return ready(None);
+            }
+            count.set(number + 1);
+            ready(Some(revision(number)))
+        };
+        let mut context = Context::from_waker(Waker::noop());
+        let polled = pin!(reads.alternate([0, 1], needs_proof, read)).poll(&mut context);
+        assert!(polled.is_ready());
+        (reads.agreement(), count.get())
+    }
+
+    #[test]
+    fn a_comparison_that_needs_a_proof_continues_until_the_writes_pause() {
+        assert_eq!(alternated(true, 1_000, |read| read.min(300)), (Some(Agrees), 305));
     }
 
     #[test]

@@ -172,21 +172,16 @@ impl Comparer {
     /// Reads until there are enough reads, one fails, or the time is up. After a finding, only a proof is enough.
     async fn read_in_turn(&self, one: &Voter, other: &Voter) -> AlternatingReads {
         let mut reads = AlternatingReads::default();
-        let alternate = async {
-            for Voter { identity, url } in [one, other].into_iter().cycle() {
-                match self.ctx.etcd.revision(url, *identity, READ_TIMEOUT).await {
-                    Ok(revision) => reads.note(revision),
-                    Err(error) => return tracing::debug!(%error, url, "cannot read a member's revision"),
-                }
-                let is_unproven = reads.agreement() == Some(Agreement::Agrees) && !reads.is_proven();
-                let insists = self.earlier.is_some() && is_unproven;
-                if !reads.needs_more() && !insists {
-                    return;
-                }
-            }
-        };
+        let needs_proof = self.earlier.is_some();
+        let alternate = reads.alternate([one, other], needs_proof, |voter| self.read_revision(voter));
         _ = timeout(TIME_TO_COMPARE, alternate).await;
         reads
+    }
+
+    async fn read_revision(&self, Voter { identity, url }: &Voter) -> Option<i64> {
+        let read = self.ctx.etcd.revision(url, *identity, READ_TIMEOUT).await;
+        read.inspect_err(|error| tracing::debug!(%error, url, "cannot read a member's revision"))
+            .ok()
     }
 
     /// Compares the present hashes of small databases, and otherwise those of the last compaction. Other versions of etcd may hash
