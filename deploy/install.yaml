@@ -8075,7 +8075,7 @@ spec:
       jsonPath: .status.lastFailure
       name: Last failure
       type: string
-    - description: Why the schedule is not taking backups
+    - description: Why the schedule is not taking backups, or its archiver is failing
       jsonPath: .status.message
       name: Message
       type: string
@@ -9278,7 +9278,9 @@ spec:
                 nullable: true
                 type: string
               message:
-                description: Why the schedule is not taking backups at the moment.
+                description: |-
+                  Why the schedule is not taking backups at the moment, or else why its archiver
+                  is failing.
                 nullable: true
                 type: string
               observedGeneration:
@@ -9291,7 +9293,9 @@ spec:
                 nullable: true
                 type: integer
               reason:
-                description: Machine-readable reason for message, for example Hibernated or BackupOverdue.
+                description: |-
+                  Machine-readable reason for message, for example Hibernated or BackupOverdue.
+                  Absent if only the archiver is failing.
                 nullable: true
                 type: string
             type: object

@@ -68,6 +68,7 @@ var verdicts = map[string]map[string]verdict{
 		"succeeding":             {"Healthy", "Current", "2025-01-01"},
 		"failing":                {"Degraded", "Failed", "denied access"},
 		"failing-cluster-paused": {"Degraded", "Failed", "denied access"},
+		"archiver-failing":       {"Healthy", "Current", "nightly-archiver"},
 		"overdue":                {"Degraded", "Failed", "was due"},
 		"suspended":              {"Healthy", "Current", "suspended"},
 		"cluster-paused":         {"Healthy", "Current", "paused"},

@@ -276,6 +276,22 @@ async fn a_foreign_deployment_is_neither_changed_nor_deleted() {
 }
 
 #[tokio::test]
+async fn the_schedule_has_a_message_but_no_reason_while_its_archiver_fails() {
+    let world = World::archiving().await;
+    // With an old CronJob, the message would say that a snapshot is overdue.
+    let created = json!({ "creationTimestamp": Time(Timestamp::now()) });
+    world.patch("cronjobs/nightly", json!({ "metadata": created }));
+    let status = |field: &str| world.get(NIGHTLY)["status"][field].clone();
+    world.patch(POD, json!({ "status": ready("False") }));
+    assert_eq!(world.reconciled().await, "False ArchiveBehind");
+    assert_eq!(status("message"), world.condition(NIGHTLY)["message"]);
+    assert_eq!(status("reason"), Value::Null);
+    world.patch(NIGHTLY, json!({ "spec": { "suspend": true } }));
+    assert_eq!(world.reconciled().await, "False ArchiveSuspended");
+    assert_eq!(status("message"), Value::Null);
+}
+
+#[tokio::test]
 async fn snapshots_are_scheduled_without_the_permission_for_deployments() {
     let world = World::new();
     world.0.objects().forbidden.push("deployments");

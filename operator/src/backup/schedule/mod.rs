@@ -10,6 +10,7 @@ use kube::api::{DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::EtcdBackup;
+use muster_api::crd::backup::continuous::is_failing;
 use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL, OPERATOR_MANAGER};
@@ -83,6 +84,9 @@ pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Ne
     };
     let cause = cause.or(refusal.map(|message| BackupCause::new(Reason::RefusedByKubernetes, message)));
     let (reason, message) = cause.map(|cause| (cause.reason, cause.message)).unzip();
+    // A failing archiver sets no reason, because Argo CD and Flux would then fail the sync.
+    let failing = conditions.iter().find(|condition| is_failing(condition));
+    let message = message.or(failing.map(|condition| condition.message.clone()));
     let is_blocked = reason.as_deref().is_some_and(schedules::blocks_schedule);
     let mut next = if is_blocked { Next::refused() } else { next }.within(poll.after);
     next.refused |= poll.refused;

@@ -188,5 +188,10 @@ async fn schedules_get_their_golden_statuses() {
     world.0.objects().rejected.clear();
     golden.record("invalid-stale", world.get(NIGHTLY));
     golden.record("corrected", world.schedule().await);
+
+    let world = World::new();
+    world.patch(NIGHTLY, &json!({ "spec": { "continuous": {} } }));
+    world.patch("deployments/nightly-archiver", &json!({ "spec": { "replicas": 1 } }));
+    golden.record("archiver-failing", world.schedule().await);
     golden.check("EtcdBackupSchedule");
 }

@@ -1,4 +1,31 @@
 # Written by `make golden`: the statuses that the operator gives an EtcdBackupSchedule.
+archiver-failing:
+  apiVersion: etcd.etcd.io/v1alpha1
+  kind: EtcdBackupSchedule
+  metadata:
+    generation: 2
+    name: nightly
+  spec:
+    continuous: {}
+    schedule: 0 3 * * *
+    template:
+      clusterName: db
+      store:
+        url: s3://bucket
+  status:
+    conditions:
+    - lastTransitionTime: "2025-01-01T00:00:00Z"
+      message: >-
+        Deployment nightly-archiver exists and does not belong to this schedule. Delete
+        the Deployment, or use a different schedule name.
+      observedGeneration: 2
+      reason: ForeignObject
+      status: "False"
+      type: Archiving
+    message: >-
+      Deployment nightly-archiver exists and does not belong to this schedule. Delete
+      the Deployment, or use a different schedule name.
+    observedGeneration: 2
 cluster-hibernated:
   apiVersion: etcd.etcd.io/v1alpha1
   kind: EtcdBackupSchedule

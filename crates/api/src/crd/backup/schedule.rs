@@ -27,7 +27,7 @@ use crate::crd::window::{MaintenanceWindow, WindowError};
     printcolumn(name = "Schedule", type_ = "string", json_path = ".spec.schedule", description = "Schedule in cron format"),
     printcolumn(name = "Last good", type_ = "date", json_path = ".status.lastCompletedAt", description = "Time since the last successful backup"),
     printcolumn(name = "Last failure", type_ = "string", json_path = ".status.lastFailure", description = "Why the last backup failed"),
-    printcolumn(name = "Message", type_ = "string", json_path = ".status.message", description = "Why the schedule is not taking backups"),
+    printcolumn(name = "Message", type_ = "string", json_path = ".status.message", description = "Why the schedule is not taking backups, or its archiver is failing"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the schedule was created"),
     validation = rules::schedule_name(),
     validation = timing::syntax().when_new(),
@@ -122,9 +122,11 @@ pub struct EtcdBackupScheduleStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_failure: Option<String>,
     /// Machine-readable reason for message, for example Hibernated or BackupOverdue.
+    /// Absent if only the archiver is failing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// Why the schedule is not taking backups at the moment.
+    /// Why the schedule is not taking backups at the moment, or else why its archiver
+    /// is failing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
     /// The condition Archiving, while spec.continuous is set.
