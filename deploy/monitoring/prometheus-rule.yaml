@@ -362,41 +362,41 @@ spec:
         runbook: docs/troubleshooting/failure-modes.md#all-volumes-are-lost
 
     - alert: MusterQuorumLost
-      expr: sum(muster_operator_cluster_conditions{job="muster-operator", condition="QuorumLost", status="True"}) > 0
+      expr: max by (namespace, cluster) (muster_operator_cluster_problem{job="muster-operator", condition="QuorumLost"}) > 0
       for: 5m
       labels:
         severity: critical
       annotations:
         summary: An etcd cluster has lost quorum.
         description: >-
-          {{ $value }} EtcdCluster(s) have lost quorum and cannot accept writes. List them with: kubectl get etcdcluster.etcd.etcd.io
-          --all-namespaces
+          {{ $labels.namespace }}/{{ $labels.cluster }} has lost quorum and cannot accept writes. For details, run:
+          kubectl muster why {{ $labels.cluster }} --namespace {{ $labels.namespace }}
         failure_mode: Quorum is lost
         runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
 
     - alert: MusterClusterStalled
-      expr: sum by (reason) (muster_operator_cluster_conditions{job="muster-operator", condition="Stalled", status="True"}) > 0
+      expr: max by (namespace, cluster, reason) (muster_operator_cluster_problem{job="muster-operator", condition="Stalled"}) > 0
       for: 5m
       labels:
         severity: warning
       annotations:
         summary: An EtcdCluster needs manual intervention.
         description: >-
-          {{ $value }} EtcdCluster(s) are Stalled with reason {{ $labels.reason }}. List them with: kubectl get etcdcluster.etcd.etcd.io
-          --all-namespaces
+          {{ $labels.namespace }}/{{ $labels.cluster }} is Stalled with reason {{ $labels.reason }}. For details, run:
+          kubectl muster why {{ $labels.cluster }} --namespace {{ $labels.namespace }}
         failure_mode: The spec is invalid
         runbook: docs/troubleshooting/failure-modes.md#the-spec-is-invalid
 
     - alert: MusterClusterDegraded
-      expr: sum by (reason) (muster_operator_cluster_conditions{job="muster-operator", condition="Degraded", status="True"}) > 0
+      expr: max by (namespace, cluster, reason) (muster_operator_cluster_problem{job="muster-operator", condition="Degraded"}) > 0
       for: 15m
       labels:
         severity: warning
       annotations:
         summary: An EtcdCluster is degraded.
         description: >-
-          {{ $value }} EtcdCluster(s) are Degraded with reason {{ $labels.reason }}. List them with: kubectl get etcdcluster.etcd.etcd.io
-          --all-namespaces
+          {{ $labels.namespace }}/{{ $labels.cluster }} is Degraded with reason {{ $labels.reason }}. For details, run:
+          kubectl muster why {{ $labels.cluster }} --namespace {{ $labels.namespace }}
         failure_mode: A pod does not run
         runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
 
@@ -477,32 +477,30 @@ spec:
 
     # The alert waits an hour, because the next backup may succeed.
     - alert: MusterBackupsFail
-      expr: sum(muster_operator_cluster_conditions{job="muster-operator", condition="BackedUp", status="False"}) > 0
+      expr: max by (namespace, cluster) (muster_operator_cluster_problem{job="muster-operator", condition="BackedUp"}) > 0
       for: 1h
       labels:
         severity: warning
       annotations:
         summary: etcd backups are failing.
         description: >-
-          The latest backup of {{ $value }} EtcdCluster(s) failed or is overdue, and none has succeeded for an hour. Find the
-          cause with: kubectl get etcdbackups.etcd.etcd.io,etcdbackupschedules.etcd.etcd.io --all-namespaces
+          The latest backup of {{ $labels.namespace }}/{{ $labels.cluster }} failed or is overdue, and none has succeeded for an
+          hour. Find the cause with: kubectl get etcdbackups.etcd.etcd.io,etcdbackupschedules.etcd.etcd.io --namespace
+          {{ $labels.namespace }}
         failure_mode: A backup fails
         runbook: docs/troubleshooting/failure-modes.md#a-backup-fails
 
     # The operator reports this, so it also fires for an archiver that has no pod to scrape.
     - alert: MusterNotArchiving
-      expr: |
-        sum(muster_operator_cluster_conditions{
-          job="muster-operator", condition="Archiving", status="False", reason!~"ArchiveSuspended|ClusterNotRunning|Hibernated"
-        }) > 0
+      expr: max by (namespace, cluster) (muster_operator_cluster_problem{job="muster-operator", condition="Archiving"}) > 0
       for: 5m
       labels:
         severity: warning
       annotations:
         summary: Continuous backups are failing.
         description: >-
-          The archiver of {{ $value }} EtcdCluster(s) is behind or not running. The condition Archiving has the cause: kubectl
-          describe etcdbackupschedules.etcd.etcd.io --all-namespaces
+          The archiver of {{ $labels.namespace }}/{{ $labels.cluster }} is behind or not running. Find the cause with:
+          kubectl get etcdbackupschedules.etcd.etcd.io --namespace {{ $labels.namespace }}
         failure_mode: Continuous backup falls behind
         runbook: docs/troubleshooting/failure-modes.md#continuous-backup-falls-behind
 

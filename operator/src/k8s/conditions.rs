@@ -2,6 +2,7 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::api::{DynamicObject, ObjectMeta};
+use muster_api::crd::backup::continuous::is_stopped_on_purpose;
 use muster_api::crd::cluster::EtcdCluster;
 pub(crate) use muster_api::crd::conditions::*;
 use muster_api::reasons::{Place, Reason};
@@ -18,6 +19,18 @@ pub(crate) struct ConditionKey {
     pub(crate) condition: &'static str,
     pub(crate) status: &'static str,
     pub(crate) reason: &'static str,
+}
+
+impl ConditionKey {
+    /// Whether the condition is exported with its cluster's name, for an alert.
+    pub(crate) fn is_problem(&self) -> bool {
+        match self.condition {
+            QUORUM_LOST | STALLED | DEGRADED => self.status == "True",
+            BACKED_UP => self.status == "False",
+            ARCHIVING => self.status == "False" && !is_stopped_on_purpose(self.reason),
+            _ => false,
+        }
+    }
 }
 
 /// The conditions of a stored status. Skips those of an unknown type or status, and maps an unknown reason to

@@ -25,6 +25,7 @@ pub(crate) struct Metrics {
     evictions: Counter,
     leading: Gauge,
     conditions: Family<ConditionLabels, Gauge>,
+    problems: Family<ProblemLabels, Gauge>,
     certificates: Family<ClusterLabels, Gauge>,
     unwatched: Gauge,
     backups: Family<ResultLabel, Counter>,
@@ -40,6 +41,8 @@ pub(crate) struct Metrics {
 pub(crate) struct ClusterNumbers {
     /// The number of clusters with each condition.
     pub(crate) conditions: BTreeMap<ConditionKey, i64>,
+    /// The conditions that [are problems](ConditionKey::is_problem).
+    pub(crate) problems: Vec<(String, ConditionKey)>,
     /// The earliest certificate expiry of each cluster, in Unix seconds.
     pub(crate) certificates: Vec<(String, i64)>,
     /// The time of the next step of each CA rotation, in Unix seconds.
@@ -65,6 +68,14 @@ struct ConditionLabels {
 struct ClusterLabels {
     namespace: String,
     cluster: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct ProblemLabels {
+    namespace: String,
+    cluster: String,
+    condition: Label,
+    reason: Label,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -139,6 +150,7 @@ impl Default for Metrics {
         let (backups, last_backups) = backups(&mut registry);
         let (healing, orders) = healing(&mut registry);
         Self {
+            problems: problems(&mut registry),
             terminating: terminating(&mut registry),
             healing,
             orders,
@@ -186,6 +198,14 @@ fn healing(registry: &mut Registry) -> (Family<HealingLabels, Gauge>, Family<Res
         orders.clone(),
     );
     (states, orders)
+}
+
+/// Registers the gauge that names the clusters with a problem. Healthy clusters have no series, and so take no memory.
+fn problems(registry: &mut Registry) -> Family<ProblemLabels, Gauge> {
+    let problems = Family::default();
+    let help = "1 for an EtcdCluster that is QuorumLost, Stalled or Degraded, or fails at BackedUp or Archiving";
+    registry.register("cluster_problem", help, problems.clone());
+    problems
 }
 
 /// Registers the gauge of the clusters whose PVCs are being deleted.
@@ -295,6 +315,17 @@ impl Metrics {
             };
             self.healing.get_or_create(&labels).set(1);
         }
+        self.problems.clear();
+        for (name, problem) in numbers.problems {
+            let (namespace, cluster) = name.split_once('/').unwrap_or_default();
+            let labels = ProblemLabels {
+                namespace: namespace.to_owned(),
+                cluster: cluster.to_owned(),
+                condition: Label(problem.condition),
+                reason: Label(problem.reason),
+            };
+            self.problems.get_or_create(&labels).set(1);
+        }
         self.conditions.clear();
         for (told, clusters) in numbers.conditions {
             let labels = ConditionLabels {
@@ -330,6 +361,12 @@ mod tests {
 
     use super::*;
 
+    const STALLED: ConditionKey = ConditionKey {
+        condition: "Stalled",
+        status: "True",
+        reason: "InvalidSpec",
+    };
+
     /// Alerts, dashboards and users' own rules rely on the names.
     #[test]
     fn the_exported_names_are_those_that_the_alerts_are_checked_against() {
@@ -345,6 +382,7 @@ mod tests {
         metrics.order_ended("completed");
         let text = metrics.text(ClusterNumbers {
             conditions: [(told, 9)].into(),
+            problems: vec![("ns/db".into(), STALLED)],
             certificates: vec![("ns/db".into(), 1)],
             backups: vec![("ns/db".into(), 1)],
             unwatched: 0,
@@ -402,6 +440,7 @@ mod tests {
         };
         let numbers = |clusters, name: &str| ClusterNumbers {
             conditions: [(ready, clusters)].into(),
+            problems: vec![(name.into(), STALLED)],
             certificates: vec![(name.into(), 1_800_000_000)],
             backups: vec![(name.into(), 1_700_000_000)],
             unwatched: 1,
@@ -416,6 +455,7 @@ mod tests {
             "muster_operator_reconciliations_total{result=\"ok\"} 1",
             "muster_operator_sizing_steps_total{step=\"Growing\"} 1",
             "muster_operator_leading 1",
+            "muster_operator_cluster_problem{namespace=\"ns\",cluster=\"db\",condition=\"Stalled\",reason=\"InvalidSpec\"} 1",
             "muster_operator_healing{namespace=\"ns\",cluster=\"db\",reason=\"HealingHeld\"} 1",
             "muster_operator_certificates_end_timestamp_seconds{namespace=\"ns\",cluster=\"db\"} 1800000000",
             "muster_operator_last_backup_timestamp_seconds{namespace=\"ns\",cluster=\"db\"} 1700000000",

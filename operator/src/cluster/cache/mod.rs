@@ -247,6 +247,9 @@ impl ClusterSource for Cache {
         for (name, entry) in self.lock().iter() {
             for condition in &entry.conditions {
                 *numbers.conditions.entry(*condition).or_default() += 1;
+                if condition.is_problem() {
+                    numbers.problems.push((name.clone(), *condition));
+                }
                 if condition.condition == HEALING {
                     numbers.healing.push((name.clone(), condition.reason));
                 }

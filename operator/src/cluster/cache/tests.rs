@@ -187,6 +187,37 @@ fn conditions_are_counted_over_all_clusters() {
 }
 
 #[test]
+fn a_cluster_is_named_only_with_its_problems() {
+    for (condition, status, reason, is_named) in [
+        ("QuorumLost", "True", "QuorumLost", true),
+        ("Stalled", "True", "InvalidSpec", true),
+        ("Degraded", "True", "Unschedulable", true),
+        ("Degraded", "False", "AsExpected", false),
+        ("BackedUp", "False", "BackupOverdue", true),
+        ("BackedUp", "True", "BackedUp", false),
+        ("Archiving", "False", "FailedCreate", true),
+        ("Archiving", "False", "Hibernated", false),
+        ("Archiving", "False", "ArchiveSuspended", false),
+        ("Archiving", "False", "ClusterNotRunning", false),
+        ("Archiving", "Unknown", "ArchiverStarting", false),
+        ("Ready", "True", "MembersReady", false),
+    ] {
+        let cache = Arc::new(Cache::default());
+        let stored = json!({ "conditions": [{ "type": condition, "status": status, "reason": reason }] });
+        list(&mut Feed::new(&cache), vec![cluster(1, stored)]);
+        let mut numbers = ClusterNumbers::default();
+        cache.add_numbers(&mut numbers);
+        let key = ConditionKey {
+            condition,
+            status,
+            reason,
+        };
+        let expected = Vec::from_iter(is_named.then(|| ("ns/db".to_owned(), key)));
+        assert_eq!(numbers.problems, expected, "{key:?}");
+    }
+}
+
+#[test]
 fn a_ca_is_shared_only_while_another_cluster_trusts_it() {
     let set = |namespace: &str, trust: &str| -> StatefulSet {
         let noted = format!("a {trust} 2027-01-01T00:00:00Z 2027-01-01T00:00:00Z 2027-01-01T00:00:00Z");

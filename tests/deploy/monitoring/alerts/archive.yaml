@@ -30,18 +30,12 @@ tests:
         failure_mode: Continuous backup falls behind
         runbook: docs/troubleshooting/failure-modes.md#continuous-backup-falls-behind
 
-- name: an archiver without a pod, beside those that start or are stopped on purpose
+- name: an archiver without a pod, beside a cluster with another problem
   interval: 1m
   input_series:
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="Archiving", status="False", reason="FailedCreate"}
-    values: 0x9 1x10
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="Archiving", status="False", reason="Hibernated"}
-    values: 1x20
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="Archiving", status="False", reason="ArchiveSuspended"}
-    values: 1x20
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="Archiving", status="False", reason="ClusterNotRunning"}
-    values: 1x20
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="Archiving", status="Unknown", reason="ArchiverStarting"}
+  - series: muster_operator_cluster_problem{job="muster-operator", namespace="shop", cluster="db", condition="Archiving", reason="FailedCreate"}
+    values: _x10 1x10
+  - series: muster_operator_cluster_problem{job="muster-operator", namespace="shop", cluster="other", condition="BackedUp", reason="BackupFailed"}
     values: 1x20
   alert_rule_test:
   - alertname: MusterNotArchiving
@@ -50,12 +44,12 @@ tests:
   - alertname: MusterNotArchiving
     eval_time: 16m
     exp_alerts:
-    - exp_labels: {severity: warning}
+    - exp_labels: {severity: warning, namespace: shop, cluster: db}
       exp_annotations:
         summary: Continuous backups are failing.
         description: >-
-          The archiver of 1 EtcdCluster(s) is behind or not running. The condition Archiving has the cause: kubectl describe
-          etcdbackupschedules.etcd.etcd.io --all-namespaces
+          The archiver of shop/db is behind or not running. Find the cause with: kubectl get etcdbackupschedules.etcd.etcd.io
+          --namespace shop
         failure_mode: Continuous backup falls behind
         runbook: docs/troubleshooting/failure-modes.md#continuous-backup-falls-behind
 

@@ -95,43 +95,41 @@ tests:
 - name: conditions of clusters, by the operator that holds the Lease
   interval: 1m
   input_series:
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="QuorumLost", status="True", reason="QuorumLost"}
-    values: 2x30
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="Stalled", status="True", reason="InvalidSpec"}
+  - series: muster_operator_cluster_problem{job="muster-operator", namespace="shop", cluster="db", condition="QuorumLost", reason="QuorumLost"}
     values: 1x30
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="Degraded", status="True", reason="Unschedulable"}
-    values: 3x30
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="Degraded", status="False", reason="AsExpected"}
-    values: 9x30
+  - series: muster_operator_cluster_problem{job="muster-operator", namespace="shop", cluster="typo", condition="Stalled", reason="InvalidSpec"}
+    values: 1x30
+  - series: muster_operator_cluster_problem{job="muster-operator", namespace="shop", cluster="large", condition="Degraded", reason="Unschedulable"}
+    values: 1x30
   alert_rule_test:
   - alertname: MusterQuorumLost
     eval_time: 6m
     exp_alerts:
-    - exp_labels: {severity: critical}
+    - exp_labels: {severity: critical, namespace: shop, cluster: db}
       exp_annotations:
         summary: An etcd cluster has lost quorum.
         description: >-
-          2 EtcdCluster(s) have lost quorum and cannot accept writes. List them with: kubectl get etcdcluster.etcd.etcd.io --all-namespaces
+          shop/db has lost quorum and cannot accept writes. For details, run: kubectl muster why db --namespace shop
         failure_mode: Quorum is lost
         runbook: docs/troubleshooting/failure-modes.md#quorum-is-lost
   - alertname: MusterClusterStalled
     eval_time: 6m
     exp_alerts:
-    - exp_labels: {severity: warning, reason: InvalidSpec}
+    - exp_labels: {severity: warning, namespace: shop, cluster: typo, reason: InvalidSpec}
       exp_annotations:
         summary: An EtcdCluster needs manual intervention.
         description: >-
-          1 EtcdCluster(s) are Stalled with reason InvalidSpec. List them with: kubectl get etcdcluster.etcd.etcd.io --all-namespaces
+          shop/typo is Stalled with reason InvalidSpec. For details, run: kubectl muster why typo --namespace shop
         failure_mode: The spec is invalid
         runbook: docs/troubleshooting/failure-modes.md#the-spec-is-invalid
   - alertname: MusterClusterDegraded
     eval_time: 20m
     exp_alerts:
-    - exp_labels: {severity: warning, reason: Unschedulable}
+    - exp_labels: {severity: warning, namespace: shop, cluster: large, reason: Unschedulable}
       exp_annotations:
         summary: An EtcdCluster is degraded.
         description: >-
-          3 EtcdCluster(s) are Degraded with reason Unschedulable. List them with: kubectl get etcdcluster.etcd.etcd.io --all-namespaces
+          shop/large is Degraded with reason Unschedulable. For details, run: kubectl muster why large --namespace shop
         failure_mode: A pod does not run
         runbook: docs/troubleshooting/failure-modes.md#a-pod-does-not-run
 
@@ -220,13 +218,15 @@ tests:
         failure_mode: Members have inconsistent data
         runbook: docs/troubleshooting/failure-modes.md#members-have-inconsistent-data
 
-- name: backups that fail for an hour
+- name: backups that fail for an hour, counted for each cluster and across reasons
   interval: 1m
   input_series:
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="BackedUp", status="False", reason="BackupFailed"}
-    values: 0x9 2x90
-  - series: muster_operator_cluster_conditions{job="muster-operator", condition="BackedUp", status="True", reason="BackedUp"}
-    values: 9x99
+  - series: muster_operator_cluster_problem{job="muster-operator", namespace="shop", cluster="db", condition="BackedUp", reason="BackupFailed"}
+    values: _x10 1x29 stale
+  - series: muster_operator_cluster_problem{job="muster-operator", namespace="shop", cluster="db", condition="BackedUp", reason="BackupOverdue"}
+    values: _x40 1x59
+  - series: muster_operator_cluster_problem{job="muster-operator", namespace="shop", cluster="later", condition="BackedUp", reason="BackupFailed"}
+    values: _x40 1x59
   alert_rule_test:
   - alertname: MusterBackupsFail
     eval_time: 60m
@@ -234,12 +234,12 @@ tests:
   - alertname: MusterBackupsFail
     eval_time: 75m
     exp_alerts:
-    - exp_labels: {severity: warning}
+    - exp_labels: {severity: warning, namespace: shop, cluster: db}
       exp_annotations:
         summary: etcd backups are failing.
         description: >-
-          The latest backup of 2 EtcdCluster(s) failed or is overdue, and none has succeeded for an hour. Find the cause with:
-          kubectl get etcdbackups.etcd.etcd.io,etcdbackupschedules.etcd.etcd.io --all-namespaces
+          The latest backup of shop/db failed or is overdue, and none has succeeded for an hour. Find the cause with:
+          kubectl get etcdbackups.etcd.etcd.io,etcdbackupschedules.etcd.etcd.io --namespace shop
         failure_mode: A backup fails
         runbook: docs/troubleshooting/failure-modes.md#a-backup-fails
 

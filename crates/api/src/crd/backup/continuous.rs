@@ -96,8 +96,14 @@ pub fn archiver_name(schedule: &str) -> String {
 /// Whether the condition `Archiving` is false although the archiver is meant to run.
 #[must_use]
 pub fn is_failing(condition: &Condition) -> bool {
+    condition.status == "False" && !is_stopped_on_purpose(&condition.reason)
+}
+
+/// Whether this reason of the condition `Archiving` means that the archiver is not meant to run.
+#[must_use]
+pub fn is_stopped_on_purpose(reason: &str) -> bool {
     let stopped = [Reason::ArchiveSuspended, Reason::ClusterNotRunning, Reason::Hibernated];
-    condition.status == "False" && !stopped.iter().any(|reason| condition.reason == reason.name())
+    stopped.iter().any(|stopped| reason == stopped.name())
 }
 
 fn interval_range() -> Rule {
