@@ -9,6 +9,7 @@ mod chart_lasting_ca;
 mod connection_flood;
 mod corrections;
 mod dashboards;
+mod deleted_keys;
 mod deleted_objects;
 mod diagnostics;
 mod etcd_chart;
@@ -43,6 +44,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     argocd::SCENARIOS,
     value_formats::SCENARIOS,
     manual::SCENARIOS,
+    deleted_keys::SCENARIOS,
     spec_additions::SCENARIOS,
     inherited_metadata::SCENARIOS,
     pod_start_errors::SCENARIOS,
