@@ -27,6 +27,7 @@ mod owner_references;
 mod plugin;
 mod pod_settings;
 mod pod_start_errors;
+mod production;
 mod rbac;
 mod self_check;
 mod shell;
@@ -44,6 +45,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     argocd::SCENARIOS,
     value_formats::SCENARIOS,
     manual::SCENARIOS,
+    production::SCENARIOS,
     deleted_keys::SCENARIOS,
     spec_additions::SCENARIOS,
     inherited_metadata::SCENARIOS,
