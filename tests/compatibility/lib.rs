@@ -1,11 +1,13 @@
-//! The fixtures of released commits in `releases/COMMIT/`, for the tests of each program: see `docs/reference/compatibility.md`.
+//! The fixtures in `releases/COMMIT/`, for the tests of each program: see `docs/reference/compatibility.md`.
 //!
-//! Lists of names (`*.txt`) may only grow. `RELEASE=COMMIT cargo test --workspace released` writes those of a new release. Its
-//! `samples/` and `stored/` are copied from `deploy/samples` and from a cluster that it made, and `version.txt` has its version.
+//! The last release has lists of names (`*.txt`), `samples/` from `deploy/samples`, and its version in `version.txt`. A name leaves a
+//! list only with an upgrade step in the changelog. `RELEASE=COMMIT cargo test --workspace released` writes the lists of a new release.
+//!
+//! The first commit of each stored format has `stored/`, which is copied from a cluster that it made, and stays for good. Format 1
+//! also has the samples with `spec.scheduling` and `storage.retention`.
 //! `stored/chart-store` is the PVC to which a release of its etcd chart saved snapshots. If that release was restored in between,
 //! `stored/pin.txt` has its source. `stored/recovering-configmap.json` is the birth record of a recovery that has begun,
 //! and `stored/outage-configmap.json` one with quorum checks. `stored/kept-secret.json` is the Secret of that chart release's password.
-//! A commit that has the present version has no `version.txt`, and only the lists to which it added names.
 //! `tests/deploy/chart/released_test.go` writes and checks the fixtures of the charts.
 
 #![allow(clippy::missing_panics_doc, reason = "these functions are assertions")]

@@ -1,4 +1,4 @@
-//! The API of each released commit is still accepted. Each program checks its own command line and files.
+//! The API of the last release is still accepted, and the objects of each stored format still open. Each program checks its own command line and files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -108,15 +108,11 @@ fn assert_accepted(path: &Path, mut object: Value) {
 
 #[test]
 fn released_samples_are_accepted_whole() {
-    // Most releases have the same samples, and validating one takes seconds.
-    let mut seen = BTreeSet::new();
     for directory in paths("samples") {
         for sample in std::fs::read_dir(directory).unwrap() {
             let path = sample.unwrap().path();
             for object in serde_saphyr::from_multiple::<Value>(&read(&path)).unwrap() {
-                if seen.insert(object.to_string()) {
-                    assert_accepted(&path, object);
-                }
+                assert_accepted(&path, object);
             }
         }
     }
@@ -174,7 +170,7 @@ fn released_fields_keep_their_types_and_values() {
 
 /// The operator tells outdated agents by their version alone.
 #[test]
-fn the_version_is_above_that_of_every_released_commit() {
+fn the_version_is_above_that_of_the_last_release() {
     let own: Version = env!("CARGO_PKG_VERSION").parse().unwrap();
     for path in paths("version.txt") {
         let released: Version = read(&path).trim().parse().unwrap();

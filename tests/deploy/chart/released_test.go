@@ -1,6 +1,6 @@
 package chart
 
-// The charts keep the promises of each released commit. Its fixtures are in tests/compatibility/releases/COMMIT/: the defaults of both
+// The charts keep the promises of the last release. Its fixtures are in tests/compatibility/releases/COMMIT/: the defaults of both
 // charts, and for some values of the etcd chart the objects that it rendered. RELEASE=COMMIT writes those of a new release.
 
 import (

@@ -1,9 +1,0 @@
-apiVersion: etcd.etcd.io/v1alpha1
-kind: EtcdCluster
-metadata:
-  name: restored
-spec:
-  size: 3
-  bootstrap:
-    restore:
-      backupName: once
