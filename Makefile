@@ -339,8 +339,8 @@ guest-test: ## test demo, e2e and clean-up with CONTEXT, on a new test cluster w
 	@tests/deploy/release/guest.sh
 
 .PHONY: skew
-skew: ## test the upgrade from each released commit, and mix its operator and agents with this work tree's (BASE=commit SCENARIO=)
-	$(call say,skew: $(or $(BASE),each released commit))
+skew: ## test the upgrade from format 1 and from the last release, and mix that release's operator and agents with this work tree's (BASE=commit SCENARIO=)
+	$(call say,skew: $(or $(BASE),format 1 and the last release))
 	@hack/skew.sh $(if $(filter 0,$(TLS)),--plain) $(BASE)
 
 ##@ Benchmarks

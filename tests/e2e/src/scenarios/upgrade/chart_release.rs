@@ -1,7 +1,5 @@
 //! The upgrade of a Helm release that an earlier etcd chart installed, and a restore from the store that it wrote.
 
-use std::path::Path;
-
 use anyhow::{Result, ensure};
 
 use super::version_skew::{EARLIER, EARLIER_DEPLOY, setting};
@@ -30,11 +28,6 @@ const SNAPSHOTS: &str = "--set=disasterRecovery.enabled=true,disasterRecovery.pv
 async fn run(cx: &Ctx) -> Result<()> {
     let (cluster, name) = (cx.cluster("demo").without_tls(), "--set=fullnameOverride=demo");
     let earlier = format!("{}/etcd-chart", setting(EARLIER_DEPLOY)?);
-    // Release 0.2.0 has neither snapshots nor a password.
-    if !Path::new(&earlier).join("templates/snapshots.yaml").exists() {
-        install(&cluster, &earlier, &[name]).await?;
-        return upgrade(&cluster, &[name]).await;
-    }
     let password = format!("--set=auth.rbac.create=true,auth.rbac.rootPassword={PASSWORD}");
     let (cluster, values) = (cluster.with_password(PASSWORD), [name, &password, SNAPSHOTS]);
     cx.kubectl.apply(&volume("1Gi")).await?;

@@ -3,7 +3,6 @@
 mod chart_release;
 mod etcd_versions;
 mod from_release;
-mod ignored_fields;
 mod minor_upgrades;
 mod pod_template;
 mod restart_cost;
@@ -21,5 +20,4 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     restart_cost::SCENARIOS,
     from_release::SCENARIOS,
     stored_formats::SCENARIOS,
-    ignored_fields::SCENARIOS,
 ];

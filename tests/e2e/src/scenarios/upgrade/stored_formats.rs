@@ -1,4 +1,4 @@
-//! The upgrade from a release of format version 3: its timelines, login tokens, rollback orders and 16-digit revisions.
+//! The upgrade from the last release: its timelines, login tokens, rollback orders and revisions.
 
 use anyhow::{Result, ensure};
 use serde_json::json;
@@ -21,7 +21,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Skew,
     "skew-data",
     "an earlier release's timelines, login tokens, rollback order and revisions stay valid through the upgrade",
-    from_format_3
+    run
 )
 .alone()
 .within(1_500)];
@@ -29,7 +29,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 /// The lowest revision with 16 digits.
 const SIXTEEN_DIGITS: i64 = 1_000_000_000_000_000;
 
-async fn from_format_3(cx: &Ctx) -> Result<()> {
+async fn run(cx: &Ctx) -> Result<()> {
     let (plugin, demo) = (Plugin::new(cx)?, cx.cluster("demo").with_tls());
     start_with_earlier(cx).await?;
     let declared = [user("shop", "Password")];

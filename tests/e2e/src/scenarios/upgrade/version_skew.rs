@@ -62,8 +62,6 @@ async fn skew(cx: &Ctx) -> Result<()> {
     newer.put_data("before").await?;
     cx.step(format!("the operator is {earlier}"));
     let of_present = newer.uids().await?;
-    // Releases from before TLS refuse `spec.tls`. Without it, a cluster keeps the mode that it was bootstrapped with.
-    patch(&newer, &json!({ "tls": null })).await?;
     operate(&system, &images, &earlier).await?;
     let writer = Writer::start(&newer).await?;
     newer.scale(5, By::Patch).await?;
@@ -73,7 +71,7 @@ async fn skew(cx: &Ctx) -> Result<()> {
         newer.uids().await? == of_present,
         "the earlier operator has replaced pods"
     );
-    create_as_then(&older).await?;
+    older.create(1).await?;
     older.put_data("before").await?;
 
     cx.step(format!("the operator is {present}"));
@@ -112,23 +110,6 @@ async fn skew(cx: &Ctx) -> Result<()> {
     } else {
         gets_tls(cx, &older, &after).await
     }
-}
-
-/// Creates a cluster of one, without `spec.tls` if the earlier operator refuses that field.
-async fn create_as_then(cluster: &Cluster<'_>) -> Result<()> {
-    cluster.apply(1).await?;
-    let phase = until("the earlier operator to look", secs(60), async || {
-        let object = cluster.object().await?.context("no EtcdCluster")?;
-        object["status"]["phase"]
-            .as_str()
-            .map(str::to_owned)
-            .context("no phase")
-    })
-    .await?;
-    if phase == "Invalid" {
-        patch(cluster, &json!({ "tls": null })).await?;
-    }
-    cluster.converged(1, secs(120)).await.map(drop)
 }
 
 /// The current operator enables TLS on a cluster that an earlier one created.

@@ -4,10 +4,9 @@ use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::release::{PARENT, Release};
+use super::release::Release;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::{Helm, earlier_chart};
 use crate::judge::Settled;
 use crate::scenarios::shared::plugin::Plugin;
 use crate::wait::{holds, secs, until};
@@ -40,19 +39,6 @@ pub(super) async fn no_room(cx: &Ctx) -> Result<()> {
 
 pub(super) async fn one_crashes(cx: &Ctx) -> Result<()> {
     repair_one(&Release::new(cx, &[]).await?).await
-}
-
-/// The repair is also the upgrade from release 0.5.0, in which Helm 3 removes the strategy that that chart declares.
-pub(super) async fn one_crashes_before_upgrade(cx: &Ctx) -> Result<()> {
-    let mut release = Release::new(cx, &[concat!("etcd.agent.image.tag=", env!("CARGO_PKG_VERSION"))]).await?;
-    let earlier = earlier_chart(cx, "d4396279")
-        .await?
-        .replace("deploy/etcd-chart", PARENT);
-    release.helm = Helm::of_version(cx, "3", "shop", &earlier).await?;
-    let first = release.install().await?;
-    starve_seat_0(&release).await?;
-    release.helm = Helm::of_version(cx, "3", "shop", PARENT).await?;
-    give_more_memory(&release, &first).await
 }
 
 pub(super) async fn repair_one(release: &Release<'_>) -> Result<()> {

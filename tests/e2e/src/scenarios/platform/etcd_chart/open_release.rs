@@ -7,12 +7,11 @@ use super::under_argocd::{ArgoCd, CHART as IN_GIT};
 use super::under_flux::Flux;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::{Helm, OPEN, earlier_chart};
+use crate::helm::{Helm, OPEN, RELEASED, earlier_chart};
 use crate::scenarios::platform::shell::Shell;
 use crate::wait::{secs, until};
 
 const CHART: &str = "deploy/etcd-chart";
-const RELEASED: &str = "4df560a6";
 const REFUSAL: &str = "would have full access";
 
 /// The values of the release. It has the images that are on the nodes, and one member.

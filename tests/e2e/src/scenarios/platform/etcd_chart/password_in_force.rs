@@ -63,7 +63,7 @@ pub(super) async fn unusable_later(cx: &Ctx) -> Result<()> {
 pub(super) async fn own_secret(cx: &Ctx) -> Result<()> {
     let mut release = Release::new(cx, &[]).await?.with_password("first-secret");
     release.install_one().await?;
-    cx.step("the Secret becomes like that of chart 0.4.0");
+    cx.step("the Secret loses its mark, as in stored format 5");
     cx.kubectl
         .run_line("annotate secret shop-etcd helm.sh/resource-policy-")
         .await?;

@@ -1,19 +1,17 @@
 //! Whatever Helm accepts can be rolled back: from each of the chart's sets of example values to each other one.
 //!
-//! The releases have no members, so that each upgrade takes seconds. The hook runs for real. The templates of earlier releases run
+//! The releases have no members, so that each upgrade takes seconds. The hook runs for real. The templates of the last release run
 //! it with the present agent.
 
 use anyhow::{Context as _, Result, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
 use crate::ctx::Ctx;
-use crate::helm::{Helm, earlier_chart};
+use crate::helm::{Helm, RELEASED, earlier_chart};
 
 const CHART: &str = "deploy/etcd-chart";
 const EXAMPLES: &str = "tests/deploy/chart/etcd-values";
 const WITH_PASSWORD: &str = "accepted-password.yaml";
-/// The commits of releases 0.4.0 and 0.5.0.
-const EARLIER: [&str; 2] = ["70a97fff", "d4396279"];
 const ALL_REVISIONS: &str = "--history-max=0";
 const AT_ONCE: usize = 3;
 const WITHOUT_MEMBERS: &str = concat!(
@@ -56,8 +54,8 @@ impl Example {
         arguments
     }
 
-    /// Whether a release of `chart` with these values is upgraded to those of `to`. An earlier release keeps its values, unless it has a
-    /// password, whose Secret each release treats differently.
+    /// Whether a release of `chart` with these values is upgraded to those of `to`. One of the last release's chart keeps its
+    /// values, unless it has a password, whose Secret is marked in the upgrade.
     fn is_upgraded(&self, chart: &str, to: &Self) -> bool {
         let is_same = self.path == to.path;
         if chart == CHART {
@@ -77,10 +75,7 @@ impl Example {
 
 pub(super) async fn run(cx: &Ctx) -> Result<()> {
     let examples = Example::all(cx)?;
-    let mut charts = vec![CHART.to_owned()];
-    for commit in EARLIER {
-        charts.push(earlier_chart(cx, commit).await?);
-    }
+    let charts = [CHART.to_owned(), earlier_chart(cx, RELEASED).await?];
     let mut starts = Vec::new();
     for chart in &charts {
         for major in ["3", "4"] {
