@@ -204,7 +204,6 @@ rules:
   - get
   - list
   - watch
-  - patch
 - apiGroups:
   - ""
   resources:

@@ -205,7 +205,6 @@ rules:
   - get
   - list
   - watch
-  - patch
 - apiGroups:
   - ""
   resources:

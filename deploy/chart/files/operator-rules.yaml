@@ -184,7 +184,6 @@
   - get
   - list
   - watch
-  - patch
 - apiGroups:
   - ""
   resources:

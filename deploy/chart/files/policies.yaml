@@ -538,67 +538,6 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   labels:
     app.kubernetes.io/name: muster-operator
-  name: muster-operator-pod-annotations
-spec:
-  policyName: muster-operator-pod-annotations
-  validationActions:
-  - Deny
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  labels:
-    app.kubernetes.io/name: muster-operator
-  name: muster-operator-pod-annotations
-spec:
-  failurePolicy: Fail
-  matchConditions:
-  - expression: >-
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:muster-operator$')
-    name: operator
-  matchConstraints:
-    resourceRules:
-    - apiGroups:
-      - ""
-      apiVersions:
-      - "*"
-      operations:
-      - UPDATE
-      resources:
-      - pods
-  validations:
-  - expression: >-
-      (has(oldObject.metadata.labels) && 'etcd.etcd.io/cluster' in
-      oldObject.metadata.labels) || (has(oldObject.metadata.ownerReferences) &&
-      oldObject.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' &&
-      owner.apiVersion.startsWith('etcd.etcd.io/'))) || (has(oldObject.metadata.labels) &&
-      'app.kubernetes.io/managed-by' in oldObject.metadata.labels &&
-      oldObject.metadata.labels['app.kubernetes.io/managed-by'] == 'muster')
-    message: the operator may patch only the pods of etcd clusters
-  - expression: >-
-      has(object.spec) == has(oldObject.spec) && (!has(object.spec) || object.spec ==
-      oldObject.spec) && has(object.metadata.labels) == has(oldObject.metadata.labels)
-      && (!has(object.metadata.labels) || object.metadata.labels ==
-      oldObject.metadata.labels) && has(object.metadata.ownerReferences) ==
-      has(oldObject.metadata.ownerReferences) && (!has(object.metadata.ownerReferences) ||
-      object.metadata.ownerReferences == oldObject.metadata.ownerReferences) && has(object.metadata.finalizers)
-      == has(oldObject.metadata.finalizers) && (!has(object.metadata.finalizers) ||
-      object.metadata.finalizers == oldObject.metadata.finalizers) &&
-      (!has(oldObject.metadata.annotations) || oldObject.metadata.annotations.all(key,
-      has(object.metadata.annotations) && key in object.metadata.annotations &&
-      object.metadata.annotations[key] == oldObject.metadata.annotations[key])) &&
-      (!has(object.metadata.annotations) || object.metadata.annotations.all(key, (has(oldObject.metadata.annotations)
-      && key in oldObject.metadata.annotations) || (key ==
-      'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes' && object.metadata.annotations[key] == 'run')
-      || (key == 'kubectl.kubernetes.io/default-container' &&
-      object.metadata.annotations[key] == 'etcd')))
-    message: "the operator may change a pod only by adding the annotations cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run and kubectl.kubernetes.io/default-container: etcd"
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  labels:
-    app.kubernetes.io/name: muster-operator
   name: muster-operator-jobs
 spec:
   policyName: muster-operator-jobs

@@ -114,12 +114,11 @@ fn changes_nothing(plan: &Plan) -> bool {
         size: SizePlan { adopt, step: _, size: _, replicas: _, shrink: _, why: _ },
         expansion: ExpansionPlan { ask, is_open: _, small: _ },
         cleanup: CleanupPlan { pvcs: leftovers, seats, question: _ },
-        rollout, healing, pods, pvcs,
+        rollout, healing, pvcs,
         size_permit: _, size_hold: _, record: _, origin: _, template: _, revert: _,
     } = plan;
     let removes = !leftovers.is_empty() || !seats.is_empty();
-    let marks = !pvcs.is_empty() || !pods.is_empty();
-    adopt.is_none() && ask.is_none() && rollout.is_idle() && healing.is_idle() && !marks && !removes
+    adopt.is_none() && ask.is_none() && rollout.is_idle() && healing.is_idle() && pvcs.is_empty() && !removes
 }
 
 /// Whether the PVC of every ready pod is cached. The watch misses a PVC that lacks the cluster label.

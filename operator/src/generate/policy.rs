@@ -19,7 +19,6 @@ use super::{crd, manifest, yaml};
 mod agents;
 mod archivers;
 mod owners;
-mod pod_annotations;
 mod pods;
 #[cfg(test)]
 mod tests;
@@ -73,7 +72,6 @@ fn policies() -> anyhow::Result<Vec<ValidatingAdmissionPolicy>> {
         agents::of_roles()?,
         agents::of_bindings(),
         pods::of_pods(),
-        pod_annotations::of_running_pods(),
         jobs,
         cron_jobs,
         deployments,

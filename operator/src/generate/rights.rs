@@ -47,8 +47,7 @@ pub(super) fn of_clusters() -> Vec<PolicyRule> {
             &["roles", "rolebindings"],
             &["get", "list", "watch", "create", "patch"],
         ),
-        // It patches only annotations, which the pods of an earlier release lack.
-        rule("", &["pods"], &["get", "list", "watch", "patch"]),
+        rule("", &["pods"], &["get", "list", "watch"]),
         rule("", &["pods/eviction"], &["create"]),
         rule(
             "",

@@ -39,7 +39,6 @@ pub(crate) mod evict;
 mod external_certificates;
 mod healing;
 mod network_policy;
-mod pods;
 pub(crate) mod prerequisites;
 mod pvcs;
 mod restore;

@@ -227,7 +227,6 @@ mod tests {
             revert: None,
             rollout: RolloutPlan::default(),
             healing: Default::default(),
-            pods: Vec::new(),
             pvcs: Vec::new(),
             expansion: ExpansionPlan::default(),
             cleanup: CleanupPlan::default(),

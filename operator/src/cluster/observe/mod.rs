@@ -22,7 +22,6 @@ use crate::k8s::diagnose::{self, Obstacle};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, has_v1_labels};
-use crate::k8s::template::POD_ANNOTATIONS;
 use crate::k8s::{decode, response_limits};
 
 mod admission;
@@ -88,8 +87,6 @@ pub(crate) struct PodView {
     pub(crate) node: Option<String>,
     /// The zone of the node. It is not read with the pod: the cache fills it in.
     pub(crate) zone: Option<Zone>,
-    /// The entries of [`POD_ANNOTATIONS`] for whose keys the pod has no value.
-    pub(crate) missing_annotations: Vec<(&'static str, &'static str)>,
 }
 
 /// The zone of a node.
@@ -263,9 +260,6 @@ impl PodView {
     /// Returns `None` if the pod does not belong to a seat.
     pub(crate) fn of(names: &Names, pod: &Pod) -> Option<Self> {
         let name = pod.name_any();
-        let missing = POD_ANNOTATIONS
-            .into_iter()
-            .filter(|(key, _)| !pod.annotations().contains_key(*key));
         Some(Self {
             seat: names.seat_of_pod(&name).filter(|_| is_of_set(names, pod))?,
             uid: pod.uid()?,
@@ -280,7 +274,6 @@ impl PodView {
             revision: pod.labels().get("controller-revision-hash").cloned(),
             node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()),
             zone: None,
-            missing_annotations: missing.collect(),
             name,
         })
     }

@@ -11,7 +11,6 @@
 //!      ├─ pod_template         the pod template to keep or revert to, if any
 //!      ├─ rollout              the outdated pods, and the next one to evict
 //!      ├─ healing              the next step in replacing a member whose node is gone
-//!      ├─ pod_annotations      the annotations that running pods lack
 //!      ├─ pvcs                 the annotations, labels and owner references of the PVCs
 //!      ├─ pvc_expansion        the next PVC to expand
 //!      └─ cleanup              the PVCs and status entries left by a scale-down
@@ -32,7 +31,6 @@ use self::birth_record::{RecordInput, RecordStep};
 use self::cleanup::CleanupPlan;
 use self::healing::HealingPlan;
 use self::origin::RecordNotes;
-use self::pod_annotations::PodUpdate;
 use self::pod_template::Template;
 use self::pvc_expansion::ExpansionPlan;
 use self::pvcs::PvcUpdate;
@@ -49,7 +47,6 @@ pub(crate) mod healing;
 pub(crate) mod missing_pods;
 pub(crate) mod origin;
 pub(crate) mod other_volumes;
-pub(crate) mod pod_annotations;
 pub(crate) mod pod_template;
 pub(crate) mod pvc_expansion;
 pub(crate) mod pvcs;
@@ -80,8 +77,6 @@ pub(crate) struct Plan {
     pub(crate) revert: Option<String>,
     pub(crate) rollout: RolloutPlan,
     pub(crate) healing: HealingPlan,
-    /// The annotations to add to running pods.
-    pub(crate) pods: Vec<PodUpdate>,
     /// The changes to the PVCs' metadata.
     pub(crate) pvcs: Vec<PvcUpdate>,
     pub(crate) expansion: ExpansionPlan,
@@ -140,7 +135,6 @@ pub(crate) fn plan(
         revert: pod_template::revert(observed),
         rollout,
         healing,
-        pods: pod_annotations::plan(cluster, &observed.pods),
         pvcs,
         expansion,
         cleanup,

@@ -96,8 +96,7 @@ impl<'a> Writes<'a> {
         let replacement = restore.and(replacement)?;
         self.target.clean_up(self.cluster, &self.plan.cleanup).await?;
         self.wake_stateful_set(&applied).await?;
-        let unannotated = self.target.annotate_pods(&self.plan.pods).await;
-        Ok(replacement != Replacement::Done || self.pvcs_are_expanding() || unannotated)
+        Ok(replacement != Replacement::Done || self.pvcs_are_expanding())
     }
 
     /// Writes the StatefulSet and the objects that it needs. If it was scaled directly, updates `spec.size` first.

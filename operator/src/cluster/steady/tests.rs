@@ -199,7 +199,6 @@ fn every_change_of_an_object_ends_the_rest() {
     assert!(!rests(|seen| seen.record.data = None));
     assert!(!rests(|seen| seen.pods.clear()));
     assert!(!rests(|seen| seen.pods[0].ready = false));
-    assert!(!rests(|seen| seen.pods[0].missing_annotations = vec![("a", "b")]));
     for which in [Dependent::Role, Dependent::Budget, Dependent::Clients] {
         assert!(
             !rests(|seen| _ = seen.dependents.note(which, None)),

@@ -59,19 +59,9 @@ async fn init_containers(cx: &Ctx) -> Result<()> {
         init[0]["state"]["terminated"]["exitCode"] == 0 && init[1]["name"] == "agent",
         "{init}"
     );
-
-    cx.step("the pod lacks the annotation, like one of an earlier release");
-    cx.kubectl
-        .run_line(&format!("annotate pod demo-0 {SAFE_TO_EVICT}-"))
-        .await?;
-    until("the operator to annotate the pod", secs(30), async || {
-        let now = first_pod(cx).await?;
-        ensure!(now["metadata"]["uid"] == pod["metadata"]["uid"], "the pod was replaced");
-        let annotations = &now["metadata"]["annotations"];
-        ensure!(annotations[SAFE_TO_EVICT] == "run", "{annotations}");
-        Ok(())
-    })
-    .await
+    let annotations = &pod["metadata"]["annotations"];
+    ensure!(annotations[SAFE_TO_EVICT] == "run", "{annotations}");
+    Ok(())
 }
 
 async fn ignored_fs_group(cx: &Ctx) -> Result<()> {

@@ -88,7 +88,7 @@ const OF_OPERATOR: &[&str] = &[
     "persistentvolumeclaims [] [create delete get list patch watch]",
     "poddisruptionbudgets.policy [] [create get list patch watch]",
     "poddisruptionbudgets.policy [] [delete]",
-    "pods [] [get list patch watch]",
+    "pods [] [get list watch]",
     "pods/eviction [] [create]",
     "resourcequotas [] [list]",
     "rolebindings.rbac.authorization.k8s.io [] [create get list patch watch]",

@@ -24,9 +24,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
 .alone()
 .within(900)];
 
-/// The annotation that the operator adds to running pods, so that cluster-autoscaler may remove their nodes.
-const SAFE_TO_EVICT: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
-
 /// The EtcdCluster with the fields of the earlier CRD.
 fn manifest(cluster: &Cluster<'_>, size: u32, crd: &str) -> Value {
     let mut manifest = cluster.with_tls().manifest(size);
@@ -74,10 +71,6 @@ async fn upgrade(cx: &Ctx) -> Result<()> {
         let status = settled(cluster, *size).await?;
         ensure!(status["summary"].is_string() && status["phase"] == "Ready", "{status}");
     }
-    let pods = cx.kubectl.get("pods").await?.context("no pods")?;
-    let pods = pods["items"].as_array().context("no list of pods")?;
-    let evictable = |pod: &&Value| pod["metadata"]["annotations"][SAFE_TO_EVICT] == "run";
-    ensure!(pods.iter().filter(evictable).count() == 4, "{SAFE_TO_EVICT}: {pods:?}");
     futures::try_join!(changes(&clusters[0].0, 3), changes(&clusters[1].0, 2))?;
     cx.kubectl.run_line("delete etcdclusters --all").await?;
     until("the PVCs to go with their clusters", secs(120), async || {
