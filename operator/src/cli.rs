@@ -73,9 +73,9 @@ pub struct Settings {
     /// Comma-separated list of namespaces to watch. Default: all namespaces.
     #[arg(long = "namespaces", env = "MUSTER_NAMESPACES", value_delimiter = ',')]
     named_namespaces: Vec<String>,
-    /// Deprecated: use --namespaces. Adds one namespace to that list.
-    #[arg(long, env = "MUSTER_NAMESPACE", hide = true)]
-    namespace: Option<String>,
+    /// Always refused. If the variable were ignored, the operator would watch all namespaces.
+    #[arg(long = "namespace", env = "MUSTER_NAMESPACE", hide = true, value_parser = refuse_namespace)]
+    _namespace: Option<String>,
     /// Namespace of the leader election Lease.
     #[arg(long, env = "POD_NAMESPACE", default_value = "muster-system")]
     pub lease_namespace: String,
@@ -104,14 +104,14 @@ fn repository(text: &str) -> Result<String, &'static str> {
     is_repository(text).then(|| text.to_owned()).ok_or(fix)
 }
 
+fn refuse_namespace(_: &str) -> Result<String, &'static str> {
+    Err("use --namespaces or MUSTER_NAMESPACES in place of --namespace or MUSTER_NAMESPACE")
+}
+
 impl Settings {
     /// The namespaces to look after, each once; none if it is all of them.
     pub(crate) fn namespaces(&self) -> Vec<String> {
-        let named = self
-            .named_namespaces
-            .iter()
-            .chain(&self.namespace)
-            .map(|name| name.trim());
+        let named = self.named_namespaces.iter().map(|name| name.trim());
         let named: BTreeSet<_> = named.filter(|name| !name.is_empty()).collect();
         named.into_iter().map(str::to_owned).collect()
     }

@@ -182,7 +182,7 @@ mod tests {
 
     #[test]
     fn released_conditions_stay() {
-        let present = TYPES.iter().chain(&[PROGRESSING]).map(ToString::to_string);
+        let present = TYPES.iter().map(ToString::to_string);
         muster_test_compatibility::assert_kept("conditions.txt", &present.collect());
     }
 }

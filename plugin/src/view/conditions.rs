@@ -4,7 +4,7 @@ use anstyle::Style;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use muster_api::crd::backup::continuous::is_failing;
 use muster_api::crd::conditions::{
-    ARCHIVING, AVAILABLE, BACKED_UP, DEGRADED, PROGRESSING, QUORUM_LOST, READY, RECONCILING, STALLED,
+    ARCHIVING, AVAILABLE, BACKED_UP, DEGRADED, QUORUM_LOST, READY, RECONCILING, STALLED,
 };
 
 use crate::text::{BAD, GOOD, WARN};
@@ -21,7 +21,7 @@ pub(crate) fn holds(condition: &Condition) -> bool {
 /// of their own.
 pub(crate) fn is_complaint(condition: &Condition) -> bool {
     match condition.type_.as_str() {
-        READY | AVAILABLE | RECONCILING | PROGRESSING => false,
+        READY | AVAILABLE | RECONCILING => false,
         BACKED_UP => condition.status == "False",
         ARCHIVING => is_failing(condition),
         _ => holds(condition),

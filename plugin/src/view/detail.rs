@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
-use muster_api::crd::conditions::{PROGRESSING, READY};
+use muster_api::crd::conditions::READY;
 use muster_api::crd::endpoints::Endpoints;
 use muster_api::crd::status::LastBackup;
 use muster_api::crd::users::UserStatus;
@@ -39,11 +39,9 @@ pub(crate) fn detail(shown: &ClusterDetail, wide: bool, now: Timestamp) -> Strin
     let mut printed = Printed::default();
     text.push_str(&sentences(&shown.seats, wide, &mut printed, now));
     text.push_str(&users(&shown.users, wide));
-    let conditions = shown
+    let conditions: Vec<_> = shown
         .conditions
         .iter()
-        .filter(|condition| wide || condition.type_ != PROGRESSING);
-    let conditions: Vec<_> = conditions
         .filter(|condition| wide || holds(condition) || is_complaint(condition) || condition.type_ == READY)
         .collect();
     if !conditions.is_empty() {

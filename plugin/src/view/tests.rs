@@ -211,7 +211,6 @@ pub(crate) fn restoring(pending: bool) -> Example {
         "phase": "Creating", "reason": reason, "readyReplicas": 0, "seats": seats,
         "conditions": [
             condition("Degraded", true, reason, message),
-            condition("Progressing", true, "Creating", &summary),
             condition("Ready", false, reason, message),
             condition("Reconciling", true, "Creating", &summary),
         ],

@@ -6,8 +6,6 @@ pub const READY: &str = "Ready";
 pub const AVAILABLE: &str = "Available";
 /// The cluster is converging on its spec. kstatus-based tools recognize this type and [`STALLED`].
 pub const RECONCILING: &str = "Reconciling";
-/// The deprecated alias of [`RECONCILING`], from format version 1.
-pub const PROGRESSING: &str = "Progressing";
 /// A part of the cluster is failing.
 pub const DEGRADED: &str = "Degraded";
 /// The cluster has no quorum and is not serving.
@@ -69,7 +67,7 @@ pub const VOLUMES_OUTDATED: &str = "VolumesOutdated";
 /// Warning: volumes are smaller than the spec requests.
 pub const VOLUMES_TOO_SMALL: &str = "VolumesTooSmall";
 
-/// All condition types except the deprecated [`PROGRESSING`].
+/// All condition types.
 pub const TYPES: &[&str] = &[
     READY,
     AVAILABLE,

@@ -32,7 +32,8 @@ pub struct EtcdClusterStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<String>,
 
-    /// Deprecated alias of phase.
+    // A server-side apply fails for a field that the schema lacks, so without it that operator could write no status.
+    /// Not set: use phase. Only the operator of 0.6.0 writes it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
     /// Machine-readable cause of the current problem, for example Unschedulable or
@@ -47,7 +48,7 @@ pub struct EtcdClusterStatus {
     /// Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
     /// SharedTrust, SharedZone, SlowDisk, QuotaExceedsVolume, SuspectQuantity,
     /// VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
-    /// VolumesTooSmall. Progressing is a deprecated alias of Reconciling.
+    /// VolumesTooSmall.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".into()]))]
     pub conditions: Vec<Condition>,

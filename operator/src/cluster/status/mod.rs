@@ -24,9 +24,9 @@ use crate::k8s::conditions::{
 };
 use crate::k8s::conditions::{
     AGENTS_OUTDATED, AVAILABLE, CA_ROTATION, CERTIFICATES_EXPIRING, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED,
-    EVEN_SIZE, Finding, IMAGE_INCOMPLETE, NOT_RESTORED, OF_BACKUPS, PAUSED, PLAIN_TEXT, PROGRESSING, Phase,
-    QUORUM_LOST, READY, RECONCILING, SEATS_SILENT, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
-    VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
+    EVEN_SIZE, Finding, IMAGE_INCOMPLETE, NOT_RESTORED, OF_BACKUPS, PAUSED, PLAIN_TEXT, Phase, QUORUM_LOST, READY,
+    RECONCILING, SEATS_SILENT, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH,
+    VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
 };
 use crate::k8s::decode::Unreadable;
 use crate::k8s::error::ReconcileError;
@@ -137,7 +137,6 @@ pub(crate) fn render_unreadable(unreadable: &Unreadable, now: &Time) -> EtcdClus
     EtcdClusterStatus {
         observed_generation: cluster.metadata.generation,
         phase: Some(blocker.phase.name().to_owned()),
-        summary: Some(blocker.phase.name().to_owned()),
         bootstrapped: stored.bootstrapped,
         restored_from: stored.restored_from,
         reason: Some(blocker.reason.name().to_owned()),
@@ -229,7 +228,6 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>,
     EtcdClusterStatus {
         observed_generation: cluster.metadata.generation,
         phase: Some(phase.name().to_owned()),
-        summary: Some(phase.name().to_owned()),
         bootstrapped,
         restored_from: origin::restored_from(observed),
         reason: cause.map(|reason| reason.name().to_owned()),
@@ -353,20 +351,11 @@ fn paused(cluster: &EtcdCluster) -> Option<Finding> {
         .then(|| Finding::new(PAUSED, true, Reason::Paused, message))
 }
 
-/// The new conditions and the stored ones of the types in `kept`, sorted by type. `Progressing` is added as a
-/// deprecated alias of `Reconciling`.
+/// The new conditions and the stored ones of the types in `kept`, sorted by type.
 fn conditions(cluster: &EtcdCluster, findings: Vec<Finding>, kept: &[&str], now: &Time) -> Vec<Condition> {
     let kept = kept.iter().filter_map(|kind| previous(cluster, kind).cloned());
     let found = findings.into_iter().map(|finding| finding.condition(cluster, now));
     let mut conditions: Vec<_> = found.chain(kept).collect();
-    let reconciling = conditions
-        .iter()
-        .find(|condition| condition.type_ == RECONCILING)
-        .cloned();
-    conditions.extend(reconciling.map(|condition| Condition {
-        type_: PROGRESSING.to_owned(),
-        ..condition
-    }));
     conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
     conditions
 }
@@ -403,7 +392,6 @@ pub(crate) fn is_current(cluster: &EtcdCluster, status: &EtcdClusterStatus) -> b
     stored_conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
     stored.observed_generation == status.observed_generation
         && stored.phase == status.phase
-        && stored.summary == status.summary
         && stored.bootstrapped == status.bootstrapped
         && stored.restored_from == status.restored_from
         && stored.reason == status.reason

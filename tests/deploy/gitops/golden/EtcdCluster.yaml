@@ -25,12 +25,6 @@ creating:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: Creating the cluster with 3 pods.
-      observedGeneration: 1
-      reason: Creating
-      status: "True"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: No member has reported whether the cluster has quorum.
       observedGeneration: 1
       reason: Unknown
@@ -56,7 +50,6 @@ creating:
     readyReplicas: 0
     replicas: 0
     selector: etcd.etcd.io/cluster=db
-    summary: Creating
     targetVersion: "3.6.18"
     whenDeleted: Retain
 creating-unschedulable:
@@ -85,12 +78,6 @@ creating-unschedulable:
       status: "True"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "db-2: the pod cannot be scheduled: 0/2 nodes are available."
-      observedGeneration: 1
-      reason: Creating
-      status: "True"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: No member has reported whether the cluster has quorum.
       observedGeneration: 1
       reason: Unknown
@@ -117,7 +104,6 @@ creating-unschedulable:
     reason: Unschedulable
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Creating
     targetVersion: "3.6.18"
     whenDeleted: Retain
 deleting:
@@ -149,12 +135,6 @@ deleting:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster has the desired 3 pods.
-      observedGeneration: 1
-      reason: Steady
-      status: "False"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 1
       reason: QuorumPresent
@@ -184,7 +164,6 @@ deleting:
     readyReplicas: 3
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Ready
     version: "3.6.18"
     whenDeleted: Retain
 growing:
@@ -214,12 +193,6 @@ growing:
       reason: AsExpected
       status: "False"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: Scaling up from 3 to 5 pods.
-      observedGeneration: 2
-      reason: Growing
-      status: "True"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 2
@@ -252,7 +225,6 @@ growing:
     readyReplicas: 3
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Growing
     version: "3.6.18"
     whenDeleted: Retain
 hibernated:
@@ -283,12 +255,6 @@ hibernated:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster is hibernated and has no pods.
-      observedGeneration: 2
-      reason: Steady
-      status: "False"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: No member has reported whether the cluster has quorum.
       observedGeneration: 2
       reason: Unknown
@@ -314,7 +280,6 @@ hibernated:
     readyReplicas: 0
     replicas: 0
     selector: etcd.etcd.io/cluster=db
-    summary: Hibernated
     version: "3.6.18"
     whenDeleted: Retain
 hibernating:
@@ -345,12 +310,6 @@ hibernating:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "Hibernating the cluster: stopping its pods without removing members."
-      observedGeneration: 2
-      reason: Hibernating
-      status: "True"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: No member has reported whether the cluster has quorum.
       observedGeneration: 2
       reason: Unknown
@@ -376,7 +335,6 @@ hibernating:
     readyReplicas: 0
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Hibernating
     version: "3.6.18"
     whenDeleted: Retain
 joining:
@@ -406,12 +364,6 @@ joining:
       reason: AsExpected
       status: "False"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: db-3 is about to join.
-      observedGeneration: 2
-      reason: Joining
-      status: "True"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 2
@@ -444,7 +396,6 @@ joining:
     readyReplicas: 5
     replicas: 5
     selector: etcd.etcd.io/cluster=db
-    summary: Joining
     version: "3.6.18"
     whenDeleted: Retain
 member-unschedulable:
@@ -474,12 +425,6 @@ member-unschedulable:
       reason: Unschedulable
       status: "True"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster has the desired 3 pods.
-      observedGeneration: 1
-      reason: Steady
-      status: "False"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 1
@@ -517,7 +462,6 @@ member-unschedulable:
     reason: Unschedulable
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Degraded
     version: "3.6.18"
     whenDeleted: Retain
 new:
@@ -570,12 +514,6 @@ paused:
       status: "True"
       type: Paused
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster has the desired 3 pods.
-      observedGeneration: 2
-      reason: Steady
-      status: "False"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 2
       reason: QuorumPresent
@@ -605,7 +543,6 @@ paused:
     readyReplicas: 3
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Paused
     version: "3.6.18"
     whenDeleted: Retain
 paused-with-change:
@@ -645,12 +582,6 @@ paused-with-change:
       status: "True"
       type: Paused
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "On hold because spec.paused is true: Scaling up from 3 to 5 pods."
-      observedGeneration: 3
-      reason: Paused
-      status: "False"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 3
       reason: QuorumPresent
@@ -680,7 +611,6 @@ paused-with-change:
     readyReplicas: 3
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Paused
     version: "3.6.18"
     whenDeleted: Retain
 quorum-lost:
@@ -710,12 +640,6 @@ quorum-lost:
       reason: QuorumLost
       status: "True"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster has the desired 3 pods.
-      observedGeneration: 1
-      reason: Steady
-      status: "False"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check the pods: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
       observedGeneration: 1
@@ -753,7 +677,6 @@ quorum-lost:
     reason: QuorumLost
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: QuorumLost
     version: "3.6.18"
     whenDeleted: Retain
 quorum-lost-paused:
@@ -793,12 +716,6 @@ quorum-lost-paused:
       status: "True"
       type: Paused
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster has the desired 3 pods.
-      observedGeneration: 2
-      reason: Steady
-      status: "False"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: "3 of 3 voters are responding but have no quorum: db-0, db-1, db-2. Quorum returns once enough of the others are back; until then, the PodDisruptionBudget blocks node drains to protect the remaining data. Check the pods: kubectl --namespace ns get pods --selector etcd.etcd.io/cluster=db. db-0 (Voter): there is no leader."
       observedGeneration: 2
       reason: QuorumLost
@@ -835,7 +752,6 @@ quorum-lost-paused:
     reason: QuorumLost
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: QuorumLost
     version: "3.6.18"
     whenDeleted: Retain
 ready:
@@ -866,12 +782,6 @@ ready:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster has the desired 3 pods.
-      observedGeneration: 1
-      reason: Steady
-      status: "False"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 1
       reason: QuorumPresent
@@ -901,7 +811,6 @@ ready:
     readyReplicas: 3
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Ready
     version: "3.6.18"
     whenDeleted: Retain
 ready-stale:
@@ -932,12 +841,6 @@ ready-stale:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster has the desired 3 pods.
-      observedGeneration: 1
-      reason: Steady
-      status: "False"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 1
       reason: QuorumPresent
@@ -967,7 +870,6 @@ ready-stale:
     readyReplicas: 3
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Ready
     version: "3.6.18"
     whenDeleted: Retain
 shrinking:
@@ -998,12 +900,6 @@ shrinking:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "Scaling down from 5 to 3: members leave before their pods are deleted."
-      observedGeneration: 3
-      reason: Shrinking
-      status: "True"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 3
       reason: QuorumPresent
@@ -1033,7 +929,6 @@ shrinking:
     readyReplicas: 5
     replicas: 5
     selector: etcd.etcd.io/cluster=db
-    summary: Shrinking
     version: "3.6.18"
     whenDeleted: Retain
 stalled-invalid:
@@ -1063,12 +958,6 @@ stalled-invalid:
       reason: AsExpected
       status: "False"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "Etcd 3.4.0 is not supported: use a version that is at least 3.5.11 and lower than 3.8.0."
-      observedGeneration: 2
-      reason: InvalidSpec
-      status: "False"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 1
@@ -1106,7 +995,6 @@ stalled-invalid:
     reason: InvalidSpec
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Invalid
     version: "3.6.18"
     whenDeleted: Retain
 stalled-lost:
@@ -1136,12 +1024,6 @@ stalled-lost:
       reason: ClusterLost
       status: "True"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "To restore a backup, first delete the EtcdCluster and recreate it with spec.bootstrap.restore. Manual intervention is required: every volume is empty"
-      observedGeneration: 3
-      reason: ClusterLost
-      status: "False"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: "To restore a backup, first delete the EtcdCluster and recreate it with spec.bootstrap.restore. Manual intervention is required: every volume is empty"
       observedGeneration: 3
@@ -1185,7 +1067,6 @@ stalled-lost:
     reason: ClusterLost
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Lost
     version: "3.6.18"
     whenDeleted: Retain
 stalled-rejected:
@@ -1201,12 +1082,6 @@ stalled-rejected:
     version: "3.6.18"
   status:
     conditions:
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "Cannot apply StatefulSet db: denied by a policy."
-      observedGeneration: 1
-      reason: RefusedByKubernetes
-      status: "False"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: "Cannot apply StatefulSet db: denied by a policy."
       observedGeneration: 1
@@ -1231,7 +1106,6 @@ stalled-rejected:
     reason: RefusedByKubernetes
     replicas: 0
     selector: etcd.etcd.io/cluster=db
-    summary: Refused
     whenDeleted: Retain
 stalled-retaining:
   apiVersion: etcd.etcd.io/v1alpha1
@@ -1262,12 +1136,6 @@ stalled-retaining:
       reason: AsExpected
       status: "False"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "Cannot update the metadata of PVC data-db-0: denied by a policy."
-      observedGeneration: 2
-      reason: RefusedByKubernetes
-      status: "False"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 1
@@ -1305,7 +1173,6 @@ stalled-retaining:
     reason: RefusedByKubernetes
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Refused
     version: "3.6.18"
     whenDeleted: Delete
 stalled-stale:
@@ -1335,12 +1202,6 @@ stalled-stale:
       reason: AsExpected
       status: "False"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "Etcd 3.4.0 is not supported: use a version that is at least 3.5.11 and lower than 3.8.0."
-      observedGeneration: 2
-      reason: InvalidSpec
-      status: "False"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 1
@@ -1378,7 +1239,6 @@ stalled-stale:
     reason: InvalidSpec
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Invalid
     version: "3.6.18"
     whenDeleted: Retain
 updating:
@@ -1411,12 +1271,6 @@ updating:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: Waiting for Kubernetes to observe the StatefulSet update.
-      observedGeneration: 2
-      reason: Updating
-      status: "True"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 2
       reason: QuorumPresent
@@ -1446,7 +1300,6 @@ updating:
     readyReplicas: 3
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Updating
     version: "3.6.18"
     whenDeleted: Retain
 updating-last-pod:
@@ -1478,12 +1331,6 @@ updating-last-pod:
       reason: MembersNotReady
       status: "True"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster has the desired 3 pods.
-      observedGeneration: 2
-      reason: Steady
-      status: "False"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 2
@@ -1521,7 +1368,6 @@ updating-last-pod:
     reason: MembersNotReady
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Degraded
     version: "3.6.18"
     whenDeleted: Retain
 updating-without-image:
@@ -1553,12 +1399,6 @@ updating-without-image:
       reason: ImagePullBackOff
       status: "True"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: "2 of 3 pods are waiting to be replaced, one at a time. db-2: the image of container etcd cannot be pulled: manifest unknown."
-      observedGeneration: 2
-      reason: Updating
-      status: "True"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 2
@@ -1596,7 +1436,6 @@ updating-without-image:
     reason: ImagePullBackOff
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Updating
     version: "3.6.18"
     whenDeleted: Retain
 upgrading:
@@ -1627,12 +1466,6 @@ upgrading:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: Waiting for Kubernetes to observe the StatefulSet update.
-      observedGeneration: 2
-      reason: Updating
-      status: "True"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: The cluster has quorum.
       observedGeneration: 2
       reason: QuorumPresent
@@ -1662,7 +1495,6 @@ upgrading:
     readyReplicas: 3
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Updating
     targetVersion: "3.6.19"
     version: "3.6.18"
     whenDeleted: Retain
@@ -1694,12 +1526,6 @@ waking:
       status: "False"
       type: Degraded
     - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: Resuming from hibernation with 3 pods.
-      observedGeneration: 3
-      reason: Waking
-      status: "True"
-      type: Progressing
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: No member has reported whether the cluster has quorum.
       observedGeneration: 3
       reason: Unknown
@@ -1729,7 +1555,6 @@ waking:
     readyReplicas: 0
     replicas: 0
     selector: etcd.etcd.io/cluster=db
-    summary: Waking
     version: "3.6.18"
     whenDeleted: Retain
 waking-pods-starting:
@@ -1759,12 +1584,6 @@ waking-pods-starting:
       reason: MembersNotReady
       status: "True"
       type: Degraded
-    - lastTransitionTime: "2025-01-01T00:00:00Z"
-      message: The cluster has the desired 3 pods.
-      observedGeneration: 3
-      reason: Steady
-      status: "False"
-      type: Progressing
     - lastTransitionTime: "2025-01-01T00:00:00Z"
       message: No member has reported whether the cluster has quorum.
       observedGeneration: 3
@@ -1796,6 +1615,5 @@ waking-pods-starting:
     reason: MembersNotReady
     replicas: 3
     selector: etcd.etcd.io/cluster=db
-    summary: Degraded
     version: "3.6.18"
     whenDeleted: Retain

@@ -69,7 +69,12 @@ async fn upgrade(cx: &Ctx) -> Result<()> {
 
     for (cluster, size) in &clusters {
         let status = settled(cluster, *size).await?;
-        ensure!(status["summary"].is_string() && status["phase"] == "Ready", "{status}");
+        ensure!(status["summary"].is_null() && status["phase"] == "Ready", "{status}");
+        cx.step(
+            cluster
+                .says("AgentsOutdated", "spec.agent.update: Rolling", secs(20))
+                .await?,
+        );
     }
     futures::try_join!(changes(&clusters[0].0, 3), changes(&clusters[1].0, 2))?;
     cx.kubectl.run_line("delete etcdclusters --all").await?;
