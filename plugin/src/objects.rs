@@ -40,8 +40,6 @@ pub(crate) struct SpecPart {
     pub(crate) paused: bool,
     pub(crate) version: Option<String>,
     pub(crate) image: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) revision_scale: Option<String>,
     #[serde(default)]
     pub(crate) etcd_options: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -86,19 +84,6 @@ impl SpecPart {
         let field = self.storage.quota.as_deref().and_then(quantity);
         field.map_or_else(|| QUOTA.of(&self.etcd_options), |bytes| bytes as u64)
     }
-}
-
-/// The warning if one of the `chosen` seats has an agent that would give the cluster 16-digit revisions.
-pub(crate) fn long_revisions(cluster: &ClusterObject, chosen: impl Fn(&str) -> bool) -> Option<String> {
-    let mut seats = cluster.status.iter().flat_map(|status| &status.seats);
-    let old = seats.find(|seat| chosen(&seat.name) && seat.has_only_long_revisions())?;
-    (cluster.spec.revision_scale.as_deref() != Some("Long")).then(|| {
-        format!(
-            "the agent of {} ignores spec.revisionScale and starts at a 16-digit revision, which breaks Lua clients such \
-             as APISIX and cannot be undone. To avoid that, set spec.agent.update: Rolling and wait for the new pod",
-            old.name
-        )
-    })
 }
 
 /// The part of `spec.network` that commands use.

@@ -59,7 +59,7 @@ async fn of_release(kubernetes: &ApiAccess, set: &StatefulSet) -> Result<Cluster
 
 fn unanswered(name: String, is_scheduled: bool, error: &anyhow::Error) -> EtcdClusterStatus {
     let why = if is_scheduled {
-        format!("its agent is not running, or is older than release 0.3.0: {error:#}")
+        format!("its agent is not running, or is from a release that is not supported: {error:#}")
     } else {
         "the pod is not scheduled: see its Events".to_owned()
     };

@@ -85,7 +85,7 @@ macro_rules! reasons {
 
 reasons! {
     AddressUncovered: Condition OperatorEvent, Neutral, "spec.tls does not list an address of the client Service's load balancer, so the server certificate may lack it.";
-    AgentsOutdated: Condition OperatorEvent User, Neutral, "Running pods have an agent from an older release than the operator.";
+    AgentsOutdated: Condition OperatorEvent, Neutral, "Running pods have an agent from an older release than the operator.";
     ApiServerRefused: Condition OperatorEvent Seat, SeatFault, "The API server rejected a read that the agent needs for its next step.";
     ApiServerSilent: Condition OperatorEvent Seat, SeatFault, "The API server is not responding to a read that the agent needs for its next step.";
     ApiServerUnreadable: Seat, SeatFault, "The agent cannot decode the API server's response, or an object in it.";
@@ -149,7 +149,6 @@ reasons! {
     ForeignObject: Condition OperatorEvent Backup, Neutral, "An object with a name that Muster needs already exists and belongs to something else.";
     Formed: AgentEvent, Neutral, "Bootstrap is complete: the cluster's first member is serving.";
     Founding: Seat AgentEvent, Neutral, "The seat is bootstrapping the cluster as its first member.";
-    GatewayExposed: Condition OperatorEvent, Neutral, "With an outdated agent, a request to the JSON gateway without a token can run as the server certificate's common name.";
     Growing: Condition OperatorEvent, Neutral, "The StatefulSet is being scaled up to spec.size.";
     HealingCompleted: OperatorEvent, Neutral, "A lost member was removed and its PVC and pod are gone, so its seat joins as a new member.";
     HealingHeld: Condition OperatorEvent, Fault, "A lost member is not replaced yet; the message gives the cause.";

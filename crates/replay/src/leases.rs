@@ -26,8 +26,8 @@ pub(crate) struct Lease {
     pub(crate) ttl: i64,
 }
 
-/// The TTL of a lease that had the `earlier` one. A client can grant an ID again, so the `later` one counts. But archivers
-/// before 0.2.0 stored [`UNKNOWN_TTL`] for a lease that was gone, so that value never shortens a lease.
+/// The TTL of a lease that had the `earlier` one. A client can grant an ID again, so the `later` one counts. But segments of
+/// format 3 have [`UNKNOWN_TTL`] for a lease that was gone, so that value never shortens a lease.
 pub(crate) fn latest_ttl(earlier: Option<i64>, later: i64) -> i64 {
     match earlier {
         Some(known) if later == UNKNOWN_TTL => known.max(later),

@@ -134,11 +134,9 @@ pub(crate) fn take(
     let rotation = super::external::progress(&inventory, request.life, now);
     let for_clients = own.for_clients(found, &brought, brought.complete && rotation.is_none());
     let bundle = bundle(&own.trusted);
-    let server = own.certificates.get(&Certificate::Server);
     SecretsPlan {
         issuers: anchors::issuers(&own.lineages(&brought, now)),
         anchors: own.trusted.iter().map(|ca| ca.id.clone()).collect(),
-        named_server: server.is_some_and(|data| verify::has_common_name(text(data, key::CERTIFICATE))),
         trust: trust_digest(bundle.as_bytes()),
         end: own.end(&inventory, now),
         exposure: own.exposure(&brought, request, now),

@@ -59,7 +59,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(24 * 3600);
 const PROBLEM: &str = " | ";
 /// The prefix of an issuer's ID in the annotation.
 const ISSUER: &str = "by:";
-/// The word in the annotation for a server certificate with a common name.
+/// A word that stored annotations may have. It is skipped.
 const NAMED_SERVER: &str = "named-server";
 
 /// The data keys of the Secrets. The type `kubernetes.io/tls` requires the first two.
@@ -106,8 +106,6 @@ pub(crate) struct CertificateState {
     pub(crate) exposure: Option<Exposure>,
     /// The IDs of the external CAs that sign the certificates, and of the known CAs above those.
     pub(crate) issuers: Vec<String>,
-    /// Whether the server certificate has a common name.
-    pub(crate) named_server: bool,
 }
 
 /// The expiry of the certificate that expires first.
@@ -151,9 +149,6 @@ impl fmt::Display for CertificateState {
             .iter()
             .try_for_each(|exposure| write!(f, " {}", exposure.word()))?;
         self.issuers.iter().try_for_each(|id| write!(f, " {ISSUER}{id}"))?;
-        if self.named_server {
-            write!(f, " {NAMED_SERVER}")?;
-        }
         self.stuck
             .iter()
             .try_for_each(|stuck| write!(f, " {}", stuck.folder()))?;
@@ -183,7 +178,7 @@ impl FromStr for CertificateState {
             .find(|exposure| words.next_if_eq(&exposure.word()).is_some());
         let issuers = std::iter::from_fn(|| words.next_if(|word| word.starts_with(ISSUER)));
         let issuers = issuers.map(|word| word[ISSUER.len()..].to_owned()).collect();
-        let named_server = words.next_if_eq(&NAMED_SERVER).is_some();
+        words.next_if_eq(&NAMED_SERVER);
         let stuck = words.map(|word| named(word).ok_or(())).collect::<Result<_, _>>()?;
         Ok(Self {
             request,
@@ -195,7 +190,6 @@ impl FromStr for CertificateState {
             rotation,
             exposure,
             issuers,
-            named_server,
         })
     }
 }
@@ -284,8 +278,6 @@ pub(crate) struct SecretsPlan {
     pub(crate) exposure: Option<Exposure>,
     /// The IDs of the external CAs that sign the certificates, and of the known CAs above those.
     pub(crate) issuers: Vec<String>,
-    /// Whether the server certificate has a common name.
-    pub(crate) named_server: bool,
     /// The IDs of the external CAs that the pods trust.
     pub(crate) anchors: Vec<String>,
 }
@@ -334,7 +326,6 @@ pub(crate) fn advance(
         problem: None,
         exposure: None,
         issuers: Vec::new(),
-        named_server: false,
         anchors: Vec::new(),
     })
 }

@@ -133,8 +133,7 @@ impl Request {
     pub(crate) fn subject(&self, certificate: Certificate) -> Subject {
         let local = [Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
         match certificate {
-            // With an agent before 0.2.0, etcd's JSON gateway presents this certificate to etcd as a client, and a
-            // request without a token can run as its common name.
+            // It has no common name, so that as a client's certificate it names no user.
             Certificate::Server => {
                 let addresses = self.client_addresses.iter().map(ToString::to_string);
                 let own = [self.server.clone(), LOCAL.into()];

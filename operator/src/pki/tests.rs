@@ -217,7 +217,6 @@ fn a_note_is_read_as_it_was_written() {
         rotation: Some("held-sign@2027-01-16T08:00:00Z".parse().unwrap()),
         exposure: Some(Exposure::Root),
         issuers: vec!["c".into(), "d".into()],
-        named_server: true,
     };
     // `certificates_end` reads the expiry from the same annotation.
     let mut set = StatefulSet::default();

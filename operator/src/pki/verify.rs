@@ -229,13 +229,6 @@ pub(super) fn life(certificate: &str) -> Option<Validity> {
     Some(Content::read(&certificate)?.life)
 }
 
-/// Whether the first certificate in a PEM text has a common name.
-pub(super) fn has_common_name(certificate: &str) -> bool {
-    let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).ok();
-    let name = certificate.and_then(|certificate| Content::read(&certificate)?.common_name);
-    name.is_some_and(|name| !name.is_empty())
-}
-
 /// The DNS names and IP addresses of the first certificate in a PEM text, without any verification.
 pub(super) fn names(certificate: &str) -> Option<BTreeSet<String>> {
     let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;

@@ -7,7 +7,7 @@ use clap::Args;
 use futures::future::join_all;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Patch, PatchParams};
-use muster_api::crd::status::{SeatPhase, SeatStatus};
+use muster_api::crd::status::{MINIMUM_AGENT, SeatPhase, SeatStatus};
 use muster_api::gate::{Act, Holders};
 use muster_api::protocol::birth::{BirthRecord, Claim, Founding, key};
 use muster_api::protocol::image::{ETCDUTL, GUIDE};
@@ -20,7 +20,6 @@ use crate::forward::{LogProgress, progress};
 use crate::gate;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look};
-use crate::objects::long_revisions;
 use crate::output::{print, tell};
 use crate::release::any_cluster;
 use crate::text::{row, table};
@@ -155,18 +154,23 @@ async fn plan(kubernetes: &ApiAccess, arguments: &RecoverArguments, show: fn(&st
         look.cluster.status.iter().flat_map(|status| &status.seats),
         &chosen.seat,
     )?;
-    if let Some(warning) = long_revisions(&look.cluster, |seat| seat == chosen.seat) {
-        let may_ignore = look.cluster.spec.revision_scale.is_none();
-        ensure!(
-            may_ignore,
-            "cannot recover {name}: {warning}. To accept it, remove that field"
-        );
-        show(&format!("\nWarning: {warning}.\n"))?;
-    }
     let revision = chosen.progress.map(|progress| progress.revision);
     if let Some(warning) = backups::newer_than(kubernetes, &look, &chosen.seat, revision).await? {
         ensure!(arguments.force, "cannot recover {name}: {warning}");
         show(&format!("\nWarning: {warning}\n"))?;
+    }
+    // This comes last, so that its advice hides none of the other refusals that --force overrides.
+    let mut entries = look.cluster.status.iter().flat_map(|status| &status.seats);
+    if entries.any(|entry| entry.name == chosen.seat && !entry.has_supported_agent()) {
+        let warning = format!(
+            "the agent of {} is older than {MINIMUM_AGENT} and may ignore spec.revisionScale, which cannot be undone",
+            chosen.seat
+        );
+        ensure!(
+            arguments.force,
+            "cannot recover {name}: {warning}. Update the agents first, or pass --force"
+        );
+        show(&format!("\nWarning: {warning}.\n"))?;
     }
     let chosen = chosen.clone();
     Ok(Plan { look, chosen, serving })

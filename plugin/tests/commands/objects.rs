@@ -105,7 +105,7 @@ pub(crate) fn cluster_status() -> Value {
         .map(|seat| {
             json!({
                 "name": format!("db-{seat}"), "phase": "Voter", "reason": "Serving", "quorum": "Ok", "voters": SIZE,
-                "why": format!("the member serves with {SECRET}"), "agentVersion": "0.1.0",
+                "why": format!("the member serves with {SECRET}"), "agentVersion": "0.6.0",
             })
         })
         .collect();

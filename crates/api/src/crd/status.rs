@@ -17,6 +17,9 @@ pub use crate::protocol::status_report::{Quorum, SeatPhase};
 use crate::values::id::HexId;
 use crate::values::version::Version;
 
+/// The oldest agent that Muster supports. Older ones keep serving and can be updated, but get no orders.
+pub const MINIMUM_AGENT: Version = Version::new(0, 6, 0);
+
 /// The observed state of an etcd cluster.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[serde(rename_all = "camelCase")]
@@ -141,14 +144,17 @@ impl EtcdClusterStatus {
         self.replacement.as_ref().filter(|answer| answer.order == text)
     }
 
-    /// Whether a pod's agent follows orders to replace a member. One that has never reported, as after a hibernation, is
+    /// Whether a pod's agent is at least [`MINIMUM_AGENT`]. One that has never reported, as after a hibernation, is
     /// the same as that of any pod from its template. `revision` gives the template of a pod.
     #[must_use]
-    pub fn follows_orders<R: PartialEq>(&self, pod: &str, revision: impl Fn(&str) -> Option<R>) -> bool {
+    pub fn has_supported_agent<R: PartialEq>(&self, pod: &str, revision: impl Fn(&str) -> Option<R>) -> bool {
         let is_alike = |seat: &SeatStatus| revision(pod).is_some_and(|own| Some(own) == revision(&seat.name));
         match self.seats.iter().find(|seat| seat.name == pod) {
-            Some(own) => own.follows_orders,
-            None => self.seats.iter().any(|seat| seat.follows_orders && is_alike(seat)),
+            Some(own) => own.has_supported_agent(),
+            None => self
+                .seats
+                .iter()
+                .any(|seat| seat.has_supported_agent() && is_alike(seat)),
         }
     }
 
@@ -300,11 +306,10 @@ pub struct SeatStatus {
     /// both. Absent if none is missing, or if the agent does not report this.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_programs: Vec<String>,
-    /// True if the agent that last reported for this seat follows orders to replace a
-    /// member. The value stays while that agent is down.
+    /// Always true. The operator of 0.6.0 replaces no member without it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub follows_orders: bool,
-    /// True if the seat's agent supports a rollback in place.
+    /// Always true. The operator of 0.6.0 starts no rollback without it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub supports_rollback: bool,
 }
@@ -323,10 +328,10 @@ impl SeatStatus {
         reported.is_none_or(|text| text.parse::<Version>().is_ok_and(|own| own < release))
     }
 
-    /// Whether the agent gives a recovered or rolled back cluster 16-digit revisions, whatever the scale in the spec.
+    /// Whether the agent is at least [`MINIMUM_AGENT`].
     #[must_use]
-    pub fn has_only_long_revisions(&self) -> bool {
-        self.agent_predates(Version::new(0, 2, 0))
+    pub fn has_supported_agent(&self) -> bool {
+        !self.agent_predates(MINIMUM_AGENT)
     }
 
     /// Whether the agent reports that the pod's etcd image lacks `program`.

@@ -88,7 +88,6 @@ impl Target<'_> {
             rotation: next.rotation,
             exposure: next.exposure,
             issuers: next.issuers,
-            named_server: next.named_server,
         };
         Ok((state, next.anchors))
     }

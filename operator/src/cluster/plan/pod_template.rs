@@ -11,7 +11,6 @@ use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 use kube::ResourceExt;
 use muster_api::crd::cluster::AgentUpdate;
-use muster_api::crd::status::SeatStatus;
 use muster_api::protocol::workload::{self, AGENT_IMAGE, POD_PLAN};
 
 use super::size::SizePlan;
@@ -38,14 +37,8 @@ pub(crate) struct Template {
 pub(crate) fn kept(observed: &ObservedCluster, desired: &DesiredCluster, plan: &SizePlan) -> Option<Template> {
     match &observed.set {
         Some(live) => {
-            // Agents report no authentication state if they predate the feature, or their pods lack the password's
-            // volume.
-            let published = observed.published();
-            let silent = desired.spec.auth.is_some() && published.auth.is_none();
-            // An agent that reports a version but no `logVersion` neither renews its log nor reports its storage
-            // version, which a pending version change may wait for.
-            let keeps_log = |seat: &SeatStatus| seat.version.is_some() && seat.log_version.is_none();
-            let silent = silent || (desired.versions.next.is_some() && published.seats.iter().any(keeps_log));
+            // Agents report no authentication state if their pods lack the password's volume.
+            let silent = desired.spec.auth.is_some() && observed.published().auth.is_none();
             of_set(live, observed.revision.as_ref(), desired, plan, silent)
         }
         None => of_revision(observed.revision.as_ref()?, desired),
@@ -67,7 +60,7 @@ pub(crate) fn revert(observed: &ObservedCluster) -> Option<String> {
     ))
 }
 
-/// The StatefulSet's template, if it is kept. `former` is the revision before an edit by others. `lacks_agents` means
+/// The StatefulSet's template, if it is kept. `former` is the revision before an edit by others. `needs_newer_agents` means
 /// that the spec needs a feature which the running agents may lack.
 fn of_set(
     live: &StatefulSet,

@@ -273,10 +273,7 @@ fn warnings(
     let findings = [
         expiring(valid, now),
         ca_rotation::finding(valid),
-        valid
-            .certificates
-            .as_ref()
-            .and_then(|state| shared_trust::gateway(state, input.status).or_else(|| shared_trust::finding(state))),
+        valid.certificates.as_ref().and_then(shared_trust::finding),
         sizes::quota(&valid.spec),
         sizes::suspect(&valid.spec),
         valid

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use kube::ResourceExt;
 use muster_api::Reason;
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::crd::users::UserStatus;
-use muster_api::protocol::workload::AGENT_IMAGE;
 
 use super::ReconcileOutcome;
 use crate::cluster::desired::DesiredCluster;
@@ -24,14 +22,12 @@ const LONGEST_MESSAGE: usize = 400;
 
 /// Renders the entries. A reconciliation that applied nothing keeps the stored ones.
 pub(super) fn render(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>) -> Vec<UserStatus> {
-    let ReconcileOutcome::Applied(applied, health) = outcome else {
+    let ReconcileOutcome::Applied(_, health) = outcome else {
         return observed.published().users;
     };
     let input = UserInput {
         desired: health.cluster,
         published: health.status,
-        // The StatefulSet of an earlier release may lack the annotation.
-        agent_image: applied.set().annotations().get(AGENT_IMAGE).map_or("", String::as_str),
     };
     input.render()
 }
@@ -39,8 +35,6 @@ pub(super) fn render(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>)
 struct UserInput<'a> {
     desired: &'a DesiredCluster,
     published: &'a EtcdClusterStatus,
-    /// The agent image of the pod template.
-    agent_image: &'a str,
 }
 
 impl UserInput<'_> {
@@ -115,12 +109,6 @@ impl UserInput<'_> {
             return pending("Waiting for the agents to enable authentication; see status.auth.");
         };
         let Some(report) = &auth.users else {
-            if self.agent_image != self.desired.agent_image {
-                let message = "The agents have not reported on users, and those of earlier releases ignore \
-                               spec.users. Their image is not the operator's: to replace them, set \
-                               spec.agent.update: Rolling.";
-                return Some((Reason::AgentsOutdated, message.into()));
-            }
             return pending("Waiting for the first report of the leader's agent.");
         };
         if self.desired.user_state.agrees(&report.digest, user) {

@@ -465,5 +465,4 @@ fn the_plan_shows_whose_anchors_admit_its_certificates_and_whether_the_server_ha
     let admits = |one: &SecretsPlan, other: &SecretsPlan| other.issuers.iter().any(|id| one.anchors.contains(id));
     assert!(admits(&left, &moved));
     assert!(!admits(&moved, &left) && !admits(&sibling, &moved));
-    assert!(moved.named_server);
 }

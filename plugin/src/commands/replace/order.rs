@@ -11,7 +11,6 @@ use muster_api::Names;
 use muster_api::crd::conditions::STALLED;
 use muster_api::protocol::names::{CLAIM_CLUSTER, CLUSTER_LABEL};
 use muster_api::protocol::orders::replacement::{Order, REPLACE};
-use muster_api::values::version::Version;
 use serde_json::json;
 
 use crate::kubernetes::{ApiAccess, ask};
@@ -45,8 +44,9 @@ pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -
     else {
         return Ok(Way::Delete);
     };
-    if hangs && let Some(why) = futile_for_hung_disk(&look.cluster, seat) {
-        return Ok(Way::DeleteBecause(why));
+    if hangs && i64::from(seat) >= i64::from(look.cluster.spec.size) {
+        // An order would leave the pod in place.
+        return Ok(Way::DeleteBecause("a scale-down is removing the seat"));
     }
     let pvcs = kubernetes.api::<PersistentVolumeClaim>();
     let pvc = ask("read a PVC", pvcs.get_opt(&look.names.claim(seat))).await?;
@@ -63,18 +63,6 @@ pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -
         None => pvc.filter(is_marked).and_then(|pvc| pvc.uid()),
     };
     Ok(order(&look.cluster, &look.names, &look.pods, seat, volume).map_or_else(Way::DeleteBecause, Way::Order))
-}
-
-/// Why an order would leave the pod of a hung disk in place.
-fn futile_for_hung_disk(cluster: &ClusterObject, seat: u32) -> Option<&'static str> {
-    let mut entries = cluster.status.iter().flat_map(|status| &status.seats);
-    if i64::from(seat) >= i64::from(cluster.spec.size) {
-        Some("a scale-down is removing the seat")
-    } else if entries.any(|it| it.agent_version.is_some() && it.agent_predates(Version::new(0, 4, 0))) {
-        Some("an agent is from a release that removes no member with a hung disk")
-    } else {
-        None
-    }
 }
 
 /// Whether the pod is not scheduled, is past the end of its grace period, or is on a node that does not respond.
@@ -113,8 +101,8 @@ fn order(
             .labels()
             .get("controller-revision-hash")
     };
-    if !(0..size).all(|seat| status.follows_orders(&names.pod(seat), revision)) {
-        return Err("an agent is from a release without healing, or has never reported");
+    if !(0..size).all(|seat| status.has_supported_agent(&names.pod(seat), revision)) {
+        return Err("an agent is from a release that is not supported, or has never reported");
     }
     let mut members = status.members.iter();
     let listed = members.find(|member| names.seat_of_peer_url(&member.peer_url) == Some(seat));
@@ -179,21 +167,9 @@ mod tests {
     }
 
     #[test]
-    fn a_hung_disk_gets_no_order_beside_an_older_agent_or_in_an_unwanted_seat() {
-        let futile = |seat, release: &str| {
-            let seats = json!([{ "name": "db-0", "phase": "Voter", "agentVersion": release }]);
-            let cluster = json!({ "metadata": { "name": "db" }, "spec": { "size": 3 }, "status": { "seats": seats } });
-            futile_for_hung_disk(&serde_json::from_value(cluster).unwrap(), seat)
-        };
-        assert_eq!(futile(2, "0.4.0"), None);
-        assert!(futile(2, "0.3.0").unwrap().contains("release"));
-        assert!(futile(3, "0.4.0").unwrap().contains("scale-down"));
-    }
-
-    #[test]
     fn no_order_is_written_that_would_not_be_carried_out() {
         let ordered = |volume: Option<&str>, change: fn(&mut Value)| {
-            let seat = |seat| json!({ "name": format!("db-{seat}"), "phase": "Voter", "followsOrders": true });
+            let seat = |seat| json!({ "name": format!("db-{seat}"), "phase": "Voter", "agentVersion": "0.6.0" });
             let url = "https://db-1.db-peer.ns.svc.cluster.local:2380";
             let member = json!({ "id": "aa", "peerURL": url, "role": "Voter", "started": true });
             let mut cluster = json!({
@@ -217,7 +193,7 @@ mod tests {
         let paused = ordered(Some("uid"), |cluster| cluster["spec"]["paused"] = true.into());
         assert!(paused.unwrap_err().contains("paused"));
         let old = ordered(Some("uid"), |cluster| {
-            cluster["status"]["seats"][1]["followsOrders"] = false.into()
+            cluster["status"]["seats"][1]["agentVersion"] = "0.5.0".into()
         });
         assert!(old.unwrap_err().contains("release"));
     }

@@ -29,7 +29,7 @@ use crate::archiver::{LISTING, catalogs, revision_at};
 use crate::confirm::confirm;
 use crate::forward::progress;
 use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::{ClusterObject, cluster, has_etcd, long_revisions, pods};
+use crate::objects::{ClusterObject, cluster, has_etcd, pods};
 use crate::output::{print, tell};
 
 mod follow;
@@ -114,10 +114,6 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RollbackArguments) -
     let name = &arguments.name;
     let found = cluster(kubernetes, name).await?;
     let id = replaceable(&found)?;
-    if let Some(warning) = long_revisions(&found, |_| true) {
-        ensure!(found.spec.revision_scale.is_none(), "nothing was changed: {warning}");
-        tell(&format!("Warning: {warning}"));
-    }
     let revision = revision(kubernetes, name).await?;
     let wanted = match &arguments.to {
         Target::Source(source) => source.clone(),

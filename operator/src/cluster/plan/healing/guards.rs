@@ -1,6 +1,6 @@
 //! The states of a cluster in which the operator orders no replacement.
 
-use muster_api::crd::status::{MemberStatus, Quorum, Role};
+use muster_api::crd::status::{MINIMUM_AGENT, MemberStatus, Quorum, Role};
 use muster_api::gate::Act;
 
 use super::HealingFacts;
@@ -77,15 +77,15 @@ impl HealingFacts<'_> {
         }
     }
 
-    /// The lost seat's agent counts too: if its node returns, an older agent would rejoin on the PVC that is to be deleted.
+    /// The lost seat's agent counts too: if its node returns, an unsupported agent may rejoin on the PVC that is to be deleted.
     pub(super) fn old_agents(&self) -> Option<String> {
         let revision = |name: &str| self.pod(self.cluster.spec.names.seat_of_pod(name)?)?.revision.as_ref();
-        let follows = |seat: &u32| self.published.follows_orders(&self.name(*seat), revision);
-        let old = (0..self.size.replicas).filter(|seat| !follows(seat));
+        let is_supported = |seat: &u32| self.published.has_supported_agent(&self.name(*seat), revision);
+        let old = (0..self.size.replicas).filter(|seat| !is_supported(seat));
         let old: Vec<String> = old.map(|seat| self.name(seat)).collect();
         (!old.is_empty()).then(|| {
             format!(
-                "the agents of {} are from a release without healing, or have never reported",
+                "the agents of {} are older than {MINIMUM_AGENT}, or have never reported",
                 old.join(", ")
             )
         })

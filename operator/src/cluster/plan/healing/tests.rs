@@ -62,7 +62,7 @@ fn lost() -> Case {
     };
     let entry = |seat: u32| {
         let (name, id) = (names.pod(seat), format!("a{seat}"));
-        json!({ "name": name, "phase": "Voter", "quorum": "Ok", "memberID": id, "followsOrders": true })
+        json!({ "name": name, "phase": "Voter", "quorum": "Ok", "memberID": id, "agentVersion": "0.6.0" })
     };
     let status = json!({ "clusterID": HexId(7), "members": ([0, 1, 2].map(member)), "seats": ([0, 1, 2].map(entry)) });
     let observed = ObservedCluster {
@@ -291,8 +291,11 @@ const RISKS: [(Change, &str); 10] = [
 /// The further states in which the operator orders nothing.
 const HOLDS: [(Change, &str); 6] = [
     (|case| case.cluster.migrating = true, "migration"),
-    (|case| case.status.seats[0].follows_orders = false, "agents of db-0"),
-    (|case| case.status.seats[1].follows_orders = false, "agents of db-1"),
+    (
+        |case| case.status.seats[0].agent_version = Some("0.5.0".into()),
+        "agents of db-0",
+    ),
+    (|case| case.status.seats[1].agent_version = None, "agents of db-1"),
     (|case| case.observed.pvcs[1].used_by = None, "PVC data-db-1"),
     (|case| case.observed.pvcs[1].labelled = false, "PVC data-db-1"),
     (

@@ -1,10 +1,9 @@
 //! The states of a cluster that forbid a rollback. Each guard returns the cause and what to do.
 
-use muster_api::crd::status::{Role, SeatStatus};
+use muster_api::crd::status::{MINIMUM_AGENT, Role, SeatStatus};
 use muster_api::protocol::image::{ETCDUTL, GUIDE};
 use muster_api::protocol::rollback::order::Order;
 use muster_api::protocol::workload;
-use muster_api::values::revision::RevisionScale;
 
 use super::RollbackFacts;
 use crate::cluster::observe::PodView;
@@ -60,15 +59,11 @@ impl RollbackFacts<'_> {
             return Some(cause);
         }
         let size = workload::replicas(self.observed.own_set()?);
-        // 16 digits cannot be undone.
-        let shortens = self.observed.cluster.spec.revision_scale == Some(RevisionScale::Short);
-        let feature = if shortens { "spec.revisionScale" } else { "rollback" };
-        let is_able = |entry: &SeatStatus| entry.supports_rollback && !(shortens && entry.has_only_long_revisions());
-        let old = (0..size).filter(|seat| !self.entry(*seat).is_some_and(is_able));
+        let old = (0..size).filter(|seat| !self.entry(*seat).is_some_and(SeatStatus::has_supported_agent));
         let old: Vec<String> = old.map(|seat| self.names.pod(seat)).collect();
         (!old.is_empty()).then(|| {
             format!(
-                "The agents of {} are from a release without {feature}, or have never reported. Set spec.agent.update: \
+                "The agents of {} are older than {MINIMUM_AGENT}, or have never reported. Set spec.agent.update: \
                  Rolling, and wait until their pods are replaced.",
                 old.join(", ")
             )

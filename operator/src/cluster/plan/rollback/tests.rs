@@ -41,7 +41,7 @@ fn ordered_case() -> Case {
         let url = format!("http://db-{seat}.db-peer:2380");
         json!({ "id": format!("a{seat}"), "peerURL": url, "role": "Voter", "started": true })
     };
-    let entry = |seat: u32| json!({ "name": format!("db-{seat}"), "phase": "Voter", "version": "3.6.16", "supportsRollback": true });
+    let entry = |seat: u32| json!({ "name": format!("db-{seat}"), "phase": "Voter", "version": "3.6.16", "agentVersion": "0.6.0" });
     let cluster: EtcdCluster = decoded(json!({
         "metadata": { "name": "db", "namespace": "ns", "uid": "u", "annotations": { ROLLBACK: ORDER } },
         "spec": { "size": 3 },
@@ -229,15 +229,8 @@ const REFUSALS: &[(Change, &str)] = &[
         "being replaced",
     ),
     (
-        |case| case.status().seats[2].supports_rollback = false,
-        "agents of db-2",
-    ),
-    (
-        |case| {
-            case.observed.cluster.spec.revision_scale = Some(muster_api::values::revision::RevisionScale::Short);
-            case.status().seats[2].agent_version = Some("0.1.0".into());
-        },
-        "without spec.revisionScale",
+        |case| case.status().seats[2].agent_version = Some("0.5.0".into()),
+        "agents of db-2 are older than 0.6.0",
     ),
     (
         |case| case.status().seats[2].version = Some("3.7.0".into()),

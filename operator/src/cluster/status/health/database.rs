@@ -4,7 +4,6 @@ use muster_api::Reason;
 use muster_api::crd::compaction::has_default_compaction;
 use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_api::crd::status::{Quorum, Role, SeatStatus};
-use muster_api::values::version::Version;
 
 use super::HealthInput;
 use super::trouble::Trouble;
@@ -57,7 +56,6 @@ impl HealthInput<'_> {
     }
 
     fn cure_for_full(&self) -> &str {
-        let is_old = |seat: &SeatStatus| seat.agent_predates(Version::new(0, 2, 0));
         let spec = &self.cluster.spec;
         let compacts = spec.early_compaction.is_on(has_default_compaction(&spec.pods.options));
         match self.database_message() {
@@ -66,10 +64,6 @@ impl HealthInput<'_> {
                  `etcdctl alarm disarm`: the agents do not clear the alarm during a migration."
             }
             Some(message) => message,
-            None if self.current_seats().any(is_old) => {
-                "Compact old revisions (`etcdctl compact`) and defragment (`kubectl muster defrag`), or raise \
-                 spec.storage.quota. The alarm clears automatically once every member has free space."
-            }
             None if compacts => "Wait for the leader's agent, which makes room or reports the cause.",
             None => {
                 "Compact old revisions (`etcdctl compact`, or spec.earlyCompaction: Enabled) and defragment (`kubectl \

@@ -21,13 +21,12 @@ fn cluster() -> DesiredCluster {
     cluster
 }
 
-fn states(desired: &DesiredCluster, auth: &Value, agent_image: &str) -> Vec<String> {
+fn states(desired: &DesiredCluster, auth: &Value) -> Vec<String> {
     let gone = json!({ "name": "gone", "ready": true, "reason": "UserReady" });
     let published = serde_json::from_value(json!({ "auth": auth, "users": [gone] })).unwrap();
     let input = UserInput {
         desired,
         published: &published,
-        agent_image,
     };
     let text = |user: &UserStatus| format!("{} {} {}", user.name, user.ready, user.reason);
     input.render().iter().map(text).collect()
@@ -36,7 +35,7 @@ fn states(desired: &DesiredCluster, auth: &Value, agent_image: &str) -> Vec<Stri
 #[test]
 fn a_user_is_ready_once_the_agents_have_applied_a_list_with_its_declaration() {
     let cluster = cluster();
-    let after = |report: Value| states(&cluster, &json!({ "enabled": true, "users": report }), "other");
+    let after = |report: Value| states(&cluster, &json!({ "enabled": true, "users": report }));
     assert_eq!(
         after(json!({ "digest": "old" })),
         ["a true UserReady", "b false UserPending", "gone false UserPending"]
@@ -55,14 +54,10 @@ fn a_user_is_ready_once_the_agents_have_applied_a_list_with_its_declaration() {
 #[test]
 fn no_user_is_ready_while_authentication_is_off_or_the_agents_do_not_report() {
     let cluster = cluster();
-    let first = |auth: Value, image: &str| states(&cluster, &auth, image).remove(0);
+    let first = |auth: Value| states(&cluster, &auth).remove(0);
     let off = json!({ "enabled": false, "users": { "digest": "new" } });
-    assert_eq!(first(off, "other"), "a false UserPending");
-    assert_eq!(first(json!({ "enabled": true }), "other"), "a false AgentsOutdated");
-    assert_eq!(
-        first(json!({ "enabled": true }), &cluster.agent_image),
-        "a false UserPending"
-    );
+    assert_eq!(first(off), "a false UserPending");
+    assert_eq!(first(json!({ "enabled": true })), "a false UserPending");
 }
 
 #[test]
@@ -70,7 +65,7 @@ fn a_user_of_a_cluster_without_authentication_is_reported_as_unrestricted() {
     let mut cluster = cluster();
     cluster.spec.auth = None;
     assert_eq!(
-        states(&cluster, &Value::Null, "other"),
+        states(&cluster, &Value::Null),
         ["a true UserUnrestricted", "b true UserUnrestricted"]
     );
 }

@@ -183,7 +183,7 @@ impl World {
         let pvc = self.observed.pvcs.iter().find(|pvc| pvc.seat == seat).ok_or("no PVC")?;
         let revision = |name: &str| self.pod(names().seat_of_pod(name)?)?.revision.as_ref();
         let mut wanted = 0..self.observed.cluster.spec.size as u32;
-        let all_follow = wanted.all(|seat| status.follows_orders(&names().pod(seat), revision));
+        let all_follow = wanted.all(|seat| status.has_supported_agent(&names().pod(seat), revision));
         let member = member.or_else(|| entry(seat)?.member_id);
         let member = member.filter(|_| !self.has_node(&pod) && all_follow && pvc.used_by.is_some());
         let order = member.map(|member| Order {

@@ -332,8 +332,6 @@ impl World {
             storage_version: member.and(storage).map(|version| version.to_string()),
             old_members_live: Some(self.etcd.old_members as i32).filter(|live| *live > 0),
             agent_version: Some(env!("CARGO_PKG_VERSION").into()),
-            follows_orders: true,
-            supports_rollback: true,
             ..self.alarm_entry(seat)
         }
     }

@@ -116,7 +116,6 @@ impl World {
             rotation: None,
             exposure: None,
             issuers: Vec::new(),
-            named_server: false,
         })
     }
 

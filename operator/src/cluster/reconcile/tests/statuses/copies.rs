@@ -104,13 +104,6 @@ async fn orphaned_pods_with_a_deleted_pvc_get_a_stateful_set_that_keeps_them() {
 #[tokio::test]
 async fn a_pod_that_the_rollout_has_stranded_is_not_healed() {
     let world = World::of_size(3).await;
-    let mut seats = world.cluster()["status"]["seats"].take();
-    seats
-        .as_array_mut()
-        .unwrap()
-        .iter_mut()
-        .for_each(|seat| seat["followsOrders"] = true.into());
-    world.0.objects().patch(DB, &json!({ "status": { "seats": seats } }));
     let placed = |node: Option<&str>| json!({ "spec": { "nodeName": node, "containers": [] } });
     world.0.objects().patch("pods/db-2", &placed(Some("n2")));
     world.changed(json!({ "healing": { "mode": "Automatic" } })).await;

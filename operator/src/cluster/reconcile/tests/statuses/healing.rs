@@ -12,10 +12,6 @@ impl World {
     /// A cluster whose pod `db-1` has long been terminating on a silent node.
     async fn with_lost_node() -> Self {
         let world = Self::ready().await;
-        let mut seats = world.cluster()["status"]["seats"].take();
-        for seat in seats.as_array_mut().unwrap() {
-            seat["followsOrders"] = true.into();
-        }
         let annotations = json!({ "pv.kubernetes.io/bind-completed": "yes", "etcd.etcd.io/cluster-id": HexId(7) });
         let pvc = json!({ "metadata": { "labels": Names::new("db").labels(), "annotations": annotations } });
         let conditions = json!([
@@ -27,7 +23,7 @@ impl World {
             "spec": { "nodeName": "n1", "containers": [] },
             "status": { "conditions": conditions },
         });
-        for (key, patch) in [(DB, json!({ "status": { "seats": seats } })), (PVC, pvc), (POD, pod)] {
+        for (key, patch) in [(PVC, pvc), (POD, pod)] {
             world.0.objects().patch(key, &patch);
         }
         world

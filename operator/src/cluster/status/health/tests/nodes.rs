@@ -20,13 +20,22 @@ fn agents_of_an_earlier_release_are_named() {
 }
 
 #[test]
-fn a_field_is_named_while_an_agent_ignores_it() {
+fn agents_below_the_minimum_are_unsupported_and_the_cluster_stays_ready() {
     let mut case = at_rest(3);
-    case.cluster.spec.revision_scale = Some(muster_api::values::revision::RevisionScale::Short);
-    for (release, is_named) in [("0.1.0", true), ("0.2.0", false)] {
-        case.status.seats[1].agent_version = Some(release.into());
-        let message = case.assess().finding(AGENTS_OUTDATED).unwrap().message.clone();
-        assert_eq!(message.contains("ignore spec.revisionScale."), is_named, "{message}");
+    for (release, is_supported) in [(None, false), (Some("0.5.9"), false), (Some("0.6.0"), true)] {
+        case.status.seats[1].agent_version = release.map(str::to_owned);
+        let health = case.assess();
+        let message = &health.finding(AGENTS_OUTDATED).unwrap().message;
+        assert!(
+            message.contains("lack its fixes") && message.contains("spec.agent.update: Rolling"),
+            "{message}"
+        );
+        assert_eq!(
+            message.contains("before 0.6.0 are not supported"),
+            !is_supported,
+            "{message}"
+        );
+        assert_eq!(health.holds(READY), Some(true));
     }
 }
 
@@ -89,16 +98,4 @@ fn a_quorum_in_one_zone_is_a_warning_unless_the_spec_accepts_it() {
     assert_eq!(health.holds(READY), Some(true));
     case.cluster.spec.pods.spread = Some(muster_api::crd::template::Spread::Nodes);
     assert_eq!(case.assess().holds(SHARED_ZONE), None);
-}
-
-#[test]
-fn older_agents_ignore_only_a_request_to_restart_sick_members() {
-    use muster_api::crd::sick_member::SickMemberPolicy::{Report, Restart};
-    let mut case = at_rest(3);
-    case.status.seats[1].agent_version = Some("0.3.0".into());
-    for policy in [None, Some(Report), Some(Restart)] {
-        case.cluster.spec.sick_member_policy = policy;
-        let message = case.assess().finding(AGENTS_OUTDATED).unwrap().message.clone();
-        assert_eq!(message.contains("spec.sickMemberPolicy"), policy == Some(Restart));
-    }
 }
