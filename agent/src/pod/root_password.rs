@@ -11,8 +11,6 @@ pub(crate) const VARIABLE: &str = "MUSTER_PASSWORD_FILE";
 pub(crate) const PREVIOUS: &str = "previous";
 /// The lengths that etcd can hash with bcrypt.
 pub(crate) const LENGTHS: RangeInclusive<usize> = 1..=72;
-/// How the message of an agent that cannot log in begins. Releases 0.3.0 and 0.4.0 have no other sign of that.
-pub(crate) const REJECTED: &str = "etcd rejects the root password in the Secret";
 /// etcdctl allows a login 2 s by default, which bcrypt exceeds in a pod with little CPU.
 const LOGIN_TIMEOUT: &str = "5s";
 

@@ -11,7 +11,6 @@ use muster_api::values::version::Version;
 use muster_api::{Names, Reason};
 
 use super::volumes::PvcSpec;
-use crate::pod::root_password::REJECTED;
 
 /// The release that Helm is about to apply.
 #[derive(Debug, Clone, Args)]
@@ -230,16 +229,9 @@ impl Found {
 
     /// Whether the release replaces agents that can log in. They keep etcd's present password only in memory.
     pub(super) fn risks_login(&self, change: &Change) -> bool {
-        let is_locked_out =
-            |report: &StatusReport| report.locked_out.unwrap_or_else(|| report.why.starts_with(REJECTED));
+        let is_locked_out = |report: &StatusReport| report.locked_out;
         let can_log_in = |pod: &FoundPod| pod.has_password && !pod.report.as_ref().is_some_and(is_locked_out);
         self.replaces_pods(change) && self.serving().any(can_log_in)
-    }
-
-    /// Whether the agents give root the new pods' password before they terminate, as those of release 0.5.0 and later do.
-    pub(super) fn agents_read_secret(&self) -> bool {
-        self.serving()
-            .all(|pod| pod.report.as_ref().is_some_and(|report| report.locked_out.is_some()))
     }
 
     /// Whether the PVCs are those of another chart, whose StatefulSet may be deleted already.

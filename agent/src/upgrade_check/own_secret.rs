@@ -18,7 +18,7 @@ const KEEP: &str = "keep";
 /// A change to the Secret's mark.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mark {
-    /// The new pods use the Secret, and charts before 0.5.0 did not mark it. If it is a parent chart's, an uninstall still
+    /// The new pods use the Secret, and it lacks the mark, as in formats 5 and 6. If it is a parent chart's, an uninstall still
     /// deletes it.
     Add,
     /// The new pods use another Secret. Helm 3 cannot roll back to an object that exists but is not in the present revision.
@@ -47,11 +47,7 @@ pub(super) fn mark(secret: &DynamicObject, is_used: bool, found: &Found) -> Opti
 pub(super) async fn settle(client: &Client, names: &Names, is_used: bool, found: &Found) -> kube::Result<()> {
     let secrets = api::<Secret>(client);
     let name = names.stateful_set();
-    let secret = match secrets.get_opt(name).await {
-        // Charts before 0.6.0 grant this only for a Secret that is used.
-        Err(kube::Error::Api(status)) if status.code == 403 && !is_used => None,
-        secret => secret?,
-    };
+    let secret = secrets.get_opt(name).await?;
     let policy = match secret.and_then(|secret| mark(&secret, is_used, found)) {
         Some(Mark::Add) => Some(KEEP),
         Some(Mark::Remove) => None,

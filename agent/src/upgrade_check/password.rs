@@ -1,6 +1,4 @@
 //! Tries the root password that the new pods would have. The check's pod mounts it as they do.
-//!
-//! The settings are variables in the chart, because a pinned agent of release 0.3.0 would reject unknown flags.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -108,8 +106,8 @@ impl Credentials {
     pub(super) async fn log_in(&self, found: &Found) -> Option<Lockout> {
         let (etcd, passwords) = (Etcd::new(self.certificates.clone()), self.passwords());
         if passwords.is_empty() {
-            let may_arrive = self.is_missing() && found.agents_read_secret();
-            return (!may_arrive).then_some(Lockout::NoPassword);
+            // A missing password may still arrive, and the agents give it to root before they terminate.
+            return (!self.is_missing()).then_some(Lockout::NoPassword);
         }
         'members: for address in found.serving().filter_map(|pod| pod.address) {
             let url = format!(

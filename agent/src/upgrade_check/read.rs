@@ -19,7 +19,7 @@ use muster_api::gate::{PodFacts, PvcFacts};
 use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::names::{AGENT_PORT, CLAIM_TEMPLATE, CLUSTER_LABEL, PASSWORD_VOLUME};
 use muster_api::protocol::status_report::StatusReport;
-use muster_api::protocol::workload::{CHART_CA, CHART_STORAGE, CHART_TEMPLATE, CHART_VERSION};
+use muster_api::protocol::workload::{CHART_CA, CHART_STORAGE, CHART_TEMPLATE};
 use muster_api::values::version::Version;
 use serde_json::Value;
 
@@ -89,9 +89,7 @@ pub(super) fn of_set(set: &DynamicObject) -> FoundSet {
     let strategy = &set.data["spec"]["updateStrategy"];
     let partition = strategy["rollingUpdate"]["partition"].as_u64();
     let is_on_delete = strategy["type"] == "OnDelete";
-    // Charts before 0.6.0 declare the strategy, so the upgrade from one of them resets it.
-    let stays_on_delete = is_on_delete && set.annotations().contains_key(CHART_VERSION);
-    let partition = if stays_on_delete {
+    let partition = if is_on_delete {
         MAX_SIZE.cast_unsigned()
     } else {
         partition.and_then(|it| it.try_into().ok()).unwrap_or(0)
@@ -99,7 +97,7 @@ pub(super) fn of_set(set: &DynamicObject) -> FoundSet {
     FoundSet {
         replicas: replicas.unwrap_or(1),
         is_operated: set.owner_references().iter().any(is_etcd_cluster),
-        is_edited: (is_on_delete && !stays_on_delete) || is_edited(set),
+        is_edited: is_edited(set),
         has_own_ca: set.annotations().contains_key(CHART_CA),
         partition,
         uid: set.uid().unwrap_or_default(),

@@ -3,7 +3,7 @@
 //! All members must agree for the life of the cluster, so only the founder decides.
 //!
 //! ```text
-//!   founder   yes, unless another seat's agent cannot ──▶ its volume ──▶ the birth record, before any seat joins
+//!   founder   yes ──▶ its volume ──▶ the birth record, before any seat joins
 //!   joiner    the birth record ──▶ its volume
 //!   restart   its volume, which needs no API server
 //! ```
@@ -22,7 +22,7 @@ impl Executor {
         let own = match plan {
             StartPlan::New { token, .. } => {
                 let cluster = founding_cluster_id(&member.observed.me.peer_url, token);
-                (!member.peer_lacks_token_keys).then_some(HexId(cluster.0))
+                Some(HexId(cluster.0))
             }
             StartPlan::Existing { .. } | StartPlan::Resume => {
                 let cluster = disk.wal.or(disk.join).map(|member| HexId(member.cluster.0));

@@ -18,7 +18,7 @@ use crate::etcd::authentication::{Login, create_agent_user, set_root_password};
 use crate::etcd::{Failure, Session};
 use crate::net::linearizable_read::serves;
 use crate::net::secure_get::ConnectionPool;
-use crate::pod::root_password::{LENGTHS, REJECTED};
+use crate::pod::root_password::LENGTHS;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
@@ -45,7 +45,7 @@ pub(crate) enum Problem {
     #[error("cannot enable authentication or set the root password: {0}")]
     Failed(Failure),
     #[error(
-        "{REJECTED}, so members may be unable to join or leave. \
+        "etcd rejects the root password in the Secret, so members may be unable to join or leave. \
          Set auth.rbac.previousRootPassword to the password that etcd has, or add it to your own Secret under the password's \
          key followed by -previous. After a rollback, that may be the newer password of the revision that failed"
     )]

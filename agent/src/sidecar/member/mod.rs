@@ -47,8 +47,6 @@ pub(crate) struct LocalMember {
     pub(crate) addresses: Option<(Time, BTreeMap<Seat, PeerAddress>)>,
     /// Whether the WALs of all other members are free of etcd 3.5 entries, among the agents that responded.
     pub(crate) peer_wals_upgraded: bool,
-    /// Whether an agent that responded cannot derive a token key from the cluster ID.
-    pub(crate) peer_lacks_token_keys: bool,
     /// For each other seat whose agent responded, whether its volume has a member that the seat may run.
     pub(crate) peer_has_member: BTreeMap<Seat, bool>,
     /// The message about another seat that cannot be reached because of its certificates.
@@ -104,7 +102,6 @@ impl LocalMember {
             usage: DatabaseUsage::default(),
             addresses: None,
             peer_wals_upgraded: false,
-            peer_lacks_token_keys: false,
             peer_has_member: BTreeMap::new(),
             peer_certificate_problem: None,
             oldest_version: None,

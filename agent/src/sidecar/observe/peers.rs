@@ -37,8 +37,6 @@ pub(super) struct OtherSeat {
     database: u64,
     /// Whether its WAL is free of etcd 3.5 entries; `None` if it has no member, or does not report this.
     wal_upgraded: Option<bool>,
-    /// Whether its agent responded, and cannot derive a token key from the cluster ID.
-    lacks_token_keys: bool,
     /// The seat and whether it has a member, if its agent responded.
     has_member: Option<(Seat, bool)>,
     /// The version of its member, if it has one.
@@ -101,7 +99,6 @@ impl Observer {
         let wal_upgraded = report.as_ref().ok().and_then(log);
         let version = |report: &StatusReport| report.member_id.and(MinorVersion::of(&report.version));
         let version = report.as_ref().ok().and_then(version);
-        let lacks_token_keys = report.as_ref().is_ok_and(|report| !report.derives_token_key);
         let has_member = report.as_ref().ok().map(|report| (seat, report.member_id.is_some()));
         let report = report.map(|report| AgentReport {
             has_data: report.has_data || report.member_id.is_some(),
@@ -129,7 +126,6 @@ impl Observer {
             peer,
             database,
             wal_upgraded,
-            lacks_token_keys,
             has_member,
             version,
             settled,
@@ -204,7 +200,7 @@ fn certificate_problem(report: &StatusReport) -> Option<String> {
     report.certificate_is_unusable.then(repeated)
 }
 
-/// The revisions that another seat reports. Agents of earlier releases do not report their member's, so etcd's own
+/// The revisions that another seat reports. Its member's is optional in the report, so etcd's own
 /// counts too. Addresses are reused, so etcd must belong to the cluster that the agent reports.
 fn revisions(report: &StatusReport, etcd: Option<&MemberStatus>) -> impl Iterator<Item = u64> + use<> {
     let cluster = report.cluster_id.map(|id| ClusterId(id.0));
@@ -225,7 +221,6 @@ pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl I
     member.observed.database = others.clone().map(|other| other.database).max().unwrap_or(0);
     let mut logs = others.clone().filter_map(|other| other.wal_upgraded).peekable();
     member.peer_wals_upgraded = logs.peek().is_some() && logs.all(|renewed| renewed);
-    member.peer_lacks_token_keys = others.clone().any(|other| other.lacks_token_keys);
     member.peer_has_member = others.clone().filter_map(|other| other.has_member).collect();
     member.peer_certificate_problem = others.clone().find_map(|other| other.certificate_problem.clone());
     member.oldest_version = others.clone().filter_map(|other| other.version).min();
@@ -379,7 +374,7 @@ mod tests {
             learner_places: 1,
             beyond_3_5: false,
             derives_token_key: true,
-            locked_out: None,
+            locked_out: false,
             downgrades: false,
             uptime_seconds: None,
             settled_voters: Vec::new(),

@@ -300,7 +300,7 @@ impl Reporter {
             beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
             certificate_is_unusable: facts.maintenance.certificate_problem().is_some(),
             derives_token_key: true,
-            locked_out: Some(facts.maintenance.password_problem() == Some(PasswordProblem::Rejected)),
+            locked_out: facts.maintenance.password_problem() == Some(PasswordProblem::Rejected),
             downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),
             uptime_seconds: Some(self.ctx.age().as_secs()),
             settled_voters: self.settled_voters(member),

@@ -202,22 +202,18 @@ fn only_another_managers_change_to_the_pods_spec_since_the_last_release_is_an_ed
 }
 
 #[test]
-fn on_delete_pauses_the_rollout_unless_the_upgrade_from_an_earlier_chart_resets_it() {
-    let on_delete = |case: Case, annotations: serde_json::Value| {
-        let set =
-            json!({ "metadata": { "annotations": annotations }, "spec": { "updateStrategy": { "type": "OnDelete" } } });
+fn on_delete_pauses_the_rollout() {
+    let on_delete = |case: Case| {
+        let set = json!({ "metadata": {}, "spec": { "updateStrategy": { "type": "OnDelete" } } });
         let read = of_set(&serde_json::from_value(set).unwrap());
         case.with(|found, _| {
             let set = found.set.as_mut().unwrap();
             (set.is_edited, set.partition) = (read.is_edited, read.partition);
         })
     };
-    let present = || json!({ "etcd.etcd.io/chart-version": "0.6.0" });
-    on_delete(healthy(3).down(0).rolling(), present()).passes();
-    on_delete(healthy(3).down(0), present()).passes();
-    on_delete(healthy(3).rolling(), present()).expect_refusal("ResumeRollout");
-    on_delete(healthy(3).down(0).rolling(), json!({})).expect_refusal("PauseRollout");
-    on_delete(healthy(3).rolling(), json!({})).passes();
+    on_delete(healthy(3).down(0).rolling()).passes();
+    on_delete(healthy(3).down(0)).passes();
+    on_delete(healthy(3).rolling()).expect_refusal("ResumeRollout");
 }
 
 #[test]

@@ -6,19 +6,20 @@ use super::*;
 
 #[test]
 fn the_password_is_tried_only_if_agents_that_can_log_in_are_replaced() {
-    let is_tried = |case: Case, why: &str| {
+    let is_tried = |case: Case, is_locked_out: bool| {
         let Case { mut found, change } = case;
         for pod in found.pods.values_mut() {
             pod.has_password = true;
-            pod.report.iter_mut().for_each(|it| it.why = why.into());
+            pod.report
+                .iter_mut()
+                .for_each(|report| report.locked_out = is_locked_out);
         }
         found.risks_login(&change)
     };
-    assert!(is_tried(healthy(3).rolling().down(2), ""));
-    assert!(!is_tried(healthy(3).to(5), ""));
-    assert!(!is_tried(healthy(3).rolling().crashing(&[0, 1]), ""));
-    let of_release_0_3 = "etcd rejects the root password in the Secret, so members may be unable to join or leave";
-    assert!(!is_tried(healthy(3).rolling(), of_release_0_3));
+    assert!(is_tried(healthy(3).rolling().down(2), false));
+    assert!(!is_tried(healthy(3).to(5), false));
+    assert!(!is_tried(healthy(3).rolling().crashing(&[0, 1]), false));
+    assert!(!is_tried(healthy(3).rolling(), true));
     let open = healthy(3).rolling();
     assert!(!open.found.risks_login(&open.change));
 }
@@ -71,9 +72,7 @@ async fn a_missing_password_may_still_arrive_but_an_empty_one_is_a_lockout() {
         password_file: Some(folder.path().join("password")),
         ..Credentials::default()
     };
-    let mut found = healthy(1).found;
-    assert_eq!(credentials.log_in(&found).await, Some(Lockout::NoPassword));
-    found.pods.get_mut(&0).unwrap().report.as_mut().unwrap().locked_out = Some(false);
+    let found = healthy(1).found;
     assert_eq!(credentials.log_in(&found).await, None);
     for empty in ["", "\n"] {
         std::fs::write(folder.path().join("password"), empty).unwrap();

@@ -54,7 +54,7 @@ impl Defragmentation {
         match (self.mode, &self.window) {
             (DefragmentationMode::Manual, _) => Some("Manual".to_owned()),
             (DefragmentationMode::Automatic, Some(window)) => {
-                Some(format!("Window {} {}", window.plain_duration(), window.schedule))
+                Some(format!("Window {} {}", window.duration, window.schedule))
             }
             (DefragmentationMode::Automatic, None) => None,
         }
@@ -96,14 +96,5 @@ mod tests {
             assert_eq!(Defragmentation::of_text(settings.text().as_deref()), settings);
         }
         assert_eq!(Defragmentation::of_text(Some("Sundays")), Defragmentation::MANUAL);
-    }
-
-    #[test]
-    fn agents_of_earlier_releases_get_a_duration_with_one_unit() {
-        for duration in ["1h30m0s", "1.5h", "90m"] {
-            let window = json!({ "window": { "schedule": "0 2 * * *", "duration": duration } });
-            let settings: Defragmentation = serde_json::from_value(window).unwrap();
-            assert_eq!(settings.text().unwrap(), "Window 90m 0 2 * * *");
-        }
     }
 }

@@ -75,15 +75,6 @@ impl MaintenanceWindow {
         openings.any(|minute| is_time(&cron, minute * MINUTE))
     }
 
-    /// The duration as a whole number with one unit, which is the only form that agents of earlier releases read.
-    pub(crate) fn plain_duration(&self) -> String {
-        let number = self.duration.strip_suffix(['d', 'h', 'm']);
-        match self.minutes() {
-            Ok(minutes) if number.is_none_or(|number| number.parse::<u64>().is_err()) => format!("{minutes}m"),
-            _ => self.duration.clone(),
-        }
-    }
-
     fn cron(&self) -> Result<Cron, WindowError> {
         let five = self.schedule.is_ascii() && self.schedule.split_whitespace().count() == 5;
         let cron = five.then(|| self.schedule.parse().ok()).flatten();

@@ -13,17 +13,18 @@ pub const CLUSTER_PATH: &str = "/cluster";
 /// An agent's view of its own seat.
 ///
 /// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,
-/// `cut_off`, `learner_places`, `beyond_3_5`, `derives_token_key`, `downgrades`, `uptime_seconds`, `settled_voters`,
+/// `cut_off`, `learner_places`, `beyond_3_5`, `downgrades`, `uptime_seconds`, `settled_voters`,
 /// `disk`, `room`, `restarted_seconds_ago`, `terminating`, `awaits_turn`, `busy`, `unverified`, `outvoted`,
 /// the defragmentation's order and result,
 /// and the reason `DiskStalled`, and they compare `data_hashes`.
-/// The other fields are informational, so a report from another release is valid without them.
+/// The other fields are informational, so a report from another release is valid without them. A new key must be optional,
+/// because an update replaces the agents one at a time, also those of format 1.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StatusReport {
     /// The cluster's name.
     pub cluster: String,
-    /// The cluster's namespace; absent with an agent of an earlier release.
+    /// The cluster's namespace.
     #[serde(default)]
     pub namespace: Option<String>,
     /// The seat's number.
@@ -92,7 +93,7 @@ pub struct StatusReport {
     /// True if that is the seat's own data, whose etcd finds no quorum.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub offers_own_data: bool,
-    /// The highest revision that the agent knows of, in archived data too; absent with an agent of an earlier release.
+    /// The highest revision that the agent knows of, in archived data too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub highest_revision: Option<u64>,
     /// True if the API server has not answered the agent lately.
@@ -107,16 +108,16 @@ pub struct StatusReport {
     /// True if a certificate of this pod does not verify. A seat that only repeats another's fault has the same reason.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub certificate_is_unusable: bool,
-    /// True if the agent can give etcd a token key that depends on the cluster ID.
+    /// Always true. Without it, a founder of 0.6.0 would not give its cluster a token key of its own.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub derives_token_key: bool,
-    /// Whether etcd rejects every root password that the agent knows. Absent before release 0.5.0.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub locked_out: Option<bool>,
+    /// True if etcd rejects every root password that the agent knows. The upgrade check of 0.6.0 also needs the key if it is false.
+    #[serde(default)]
+    pub locked_out: bool,
     /// True if a downgrade of etcd is requested.
     #[serde(default)]
     pub downgrades: bool,
-    /// Seconds since the agent started, which stand for the pod's age; absent with an agent of an earlier release.
+    /// Seconds since the agent started, which stand for the pod's age.
     #[serde(default)]
     pub uptime_seconds: Option<u64>,
     /// The voters in the local member list, if no agent can be about to evict one of them as a learner; otherwise
@@ -144,10 +145,10 @@ pub struct StatusReport {
     /// The latest hashes of the member's data, oldest first.
     #[serde(default)]
     pub data_hashes: Vec<DataHash>,
-    /// The speed of the member's disk; absent with an agent of an earlier release.
+    /// The speed of the member's disk.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk: Option<DiskReport>,
-    /// The member's room for its Raft log; absent with a small database, or with an agent of an earlier release.
+    /// The member's room for its Raft log; absent with a small database.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub room: Option<RoomReport>,
     /// Seconds since the agent last restarted etcd because it could not serve.
@@ -183,9 +184,7 @@ pub struct RoomReport {
     pub shortage: Option<String>,
     /// True if the log would not fit once it has as many entries of the recent size as etcd keeps.
     pub log_is_too_long: bool,
-    /// An estimate of the memory that a defragmentation may take, if either agent does not know `memory_bytes`.
-    pub spare_memory_bytes: Option<u64>,
-    /// The memory limit of etcd's cgroup, or the node's memory; absent with an agent of an earlier release.
+    /// The memory limit of etcd's cgroup, or the node's memory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub memory_bytes: Option<u64>,
     /// True if etcd exited during a defragmentation, and nothing has changed since.
@@ -286,7 +285,7 @@ pub struct DataHash {
     pub hash: u32,
 }
 
-/// The default of `learner_places`, for an agent of an earlier release.
+/// The default of `learner_places`, which a report of format 1 lacks.
 fn one() -> u32 {
     1
 }
@@ -342,7 +341,7 @@ mod tests {
             beyond_3_5: true,
             certificate_is_unusable: false,
             derives_token_key: false,
-            locked_out: None,
+            locked_out: false,
             downgrades: false,
             uptime_seconds: Some(60),
             settled_voters: vec![HexId(1)],
@@ -381,15 +380,15 @@ mod tests {
             "memberID": "0000000000000001", "clusterID": null, "phase": "Learner", "reason": "CatchingUp", "why": "It catches up.",
             "since": "2026-01-01T00:00:00Z", "quorum": "Ok", "voters": 2, "leader": null,
             "wantedSeats": 3, "terminating": false, "awaitsTurn": true, "version": "3.6.16", "logVersion": "3.6",
-            "snapshotBytes": 0, "joinAttempts": 2, "cutOff": false, "learnerPlaces": 8, "beyondEtcd35": true, "downgrades": false, "settledVoters": ["0000000000000001"],
+            "snapshotBytes": 0, "joinAttempts": 2, "cutOff": false, "learnerPlaces": 8, "beyondEtcd35": true, "lockedOut": false, "downgrades": false, "settledVoters": ["0000000000000001"],
             "uptimeSeconds": 60, "defragmentation": "", "dataHashes": [{"revision": 9, "since": -1, "hash": 7}],
-            "room": {"shortage": null, "logIsTooLong": false, "spareMemoryBytes": null},
+            "room": {"shortage": null, "logIsTooLong": false},
             "disk": {"slow": false, "fastFsyncMicros": 900, "measuredAtIndex": 12, "transferredSecondsAgo": 5, "message": ""},
         });
         assert_eq!(serde_json::to_value(&report).unwrap(), expected);
         let parsed: StatusReport = serde_json::from_value(expected.clone()).unwrap();
         assert_eq!(parsed, report);
-        // An agent of an earlier release does not name its namespace.
+        // A report of format 1 does not name its namespace.
         let mut earlier = expected;
         earlier.as_object_mut().unwrap().remove("namespace");
         let namespace = serde_json::from_value::<StatusReport>(earlier).unwrap().namespace;

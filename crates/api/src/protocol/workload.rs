@@ -107,8 +107,6 @@ pub const CHART_TEMPLATE: &str = "etcd.etcd.io/chart-template";
 pub const CHART_STORAGE: &str = "etcd.etcd.io/chart-storage";
 /// The annotation that names the CA which the etcd chart renders, if it renders one.
 pub const CHART_CA: &str = "etcd.etcd.io/chart-ca";
-/// Annotation: the version of the etcd chart that has written a StatefulSet. Charts before 0.6.0 do not set it.
-pub const CHART_VERSION: &str = "etcd.etcd.io/chart-version";
 
 /// Every annotation that the operator applies together with the StatefulSet.
 pub const ANNOTATIONS: &[&str] = &[

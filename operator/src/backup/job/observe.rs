@@ -112,16 +112,14 @@ pub(crate) fn unbounded<'a>(context: &'a Context, access: &'a Access) -> JobSett
     }
 }
 
-/// Lists a kind in a namespace. An operator with the RBAC permissions of an older release finds none.
+/// Lists a kind in a namespace.
 async fn all<K>(context: &Context, namespace: &str, what: &'static str) -> Result<Vec<K>, ReconcileError>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Kind,
 {
     let api: Api<Lenient<K>> = Api::namespaced(context.client.clone(), namespace);
-    match response_limits::list(&api, &ListParams::default(), |found| Some(found.into_inner())).await {
-        Err(kube::Error::Api(status)) if status.is_forbidden() => Ok(Vec::new()),
-        found => found.map_err(ReconcileError::reading(what)),
-    }
+    let found = response_limits::list(&api, &ListParams::default(), |found| Some(found.into_inner())).await;
+    found.map_err(ReconcileError::reading(what))
 }
 
 /// Reads a Job and its pods, if the Job exists.

@@ -21,7 +21,6 @@ use crate::cluster::desired::{ExistingData, Prerequisites, ResolvedSpec};
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::{requeue, takeover};
 use crate::cluster::spec::ValidSpec;
-use crate::k8s::conditions::{READY, previous};
 use crate::k8s::error::ReconcileError;
 use crate::pki::settings::CertificateMaker;
 use crate::pki::{CertificateState, Exposure, domain_of_members};
@@ -146,15 +145,8 @@ async fn certificates(
         && (doubt == Doubt::All || cannot_mount || requeue::has_long_been_unready(observed, spec.size, now));
     let target = Target::new(&context.client, &observed.cluster);
     let has_key = set.is_some_and(|set| token_key::is_mounted(set, &spec.names));
-    let own_key = observed.own_token_key();
     let is_due = suspect || check_is_due(spec, set, now);
     let Some(tls) = spec.tls.as_ref().filter(|_| is_due || doubt == Doubt::ClientSecret) else {
-        // A new cluster ID comes with an outage, so the Secret gets it long before the next check.
-        let is_ready = previous(&observed.cluster, READY).is_some_and(|ready| ready.status == "True");
-        if has_key && own_key.is_some() && !is_ready && !spec.paused {
-            takeover::check(observed, spec)?;
-            target.token_key(spec, own_key).await?;
-        }
         return Ok(recorded);
     };
     takeover::check(observed, spec)?;
@@ -163,7 +155,7 @@ async fn certificates(
         .certificates(spec, tls, &trusted, domain(context, spec, published))
         .await?;
     if has_key && is_due {
-        target.token_key(spec, own_key).await?;
+        target.token_key(spec).await?;
     }
     let expects_own = tls.maker != CertificateMaker::Operator && tls.trust != Some(TrustScope::Root);
     if expects_own && state.exposure.is_none() && is_shared(&state.trust, &anchors) {

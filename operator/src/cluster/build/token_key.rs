@@ -11,7 +11,7 @@ use super::data_metadata;
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::template;
 
-pub(crate) const KEY: &str = "key";
+const KEY: &str = "key";
 /// The block size of HMAC-SHA256.
 const LENGTH: usize = 64;
 
@@ -41,7 +41,7 @@ pub(super) fn projection(names: &Names) -> VolumeProjection {
     }
 }
 
-/// Whether the pod template has the key. Those of earlier releases do not.
+/// Whether the pod template has the key. One that is kept from format 2 does not.
 pub(crate) fn is_mounted(set: &StatefulSet, names: &Names) -> bool {
     template::projects_secret(set, &names.token_key())
 }

@@ -98,12 +98,6 @@ pub(crate) struct Zone {
 }
 
 impl ObservedCluster {
-    /// The ID of the birth record's cluster, if that has its own key for login tokens.
-    pub(crate) fn own_token_key(&self) -> Option<muster_api::HexId> {
-        let record = muster_api::protocol::birth::BirthRecord::from_data(self.record.as_ref()?.data.as_ref()?).ok()?;
-        record.own_token_keys().find(|id| Some(*id) == record.cluster_id())
-    }
-
     /// Whether the cluster may have a running member.
     pub(crate) fn is_running(&self) -> bool {
         self.pods.iter().any(PodView::may_run)

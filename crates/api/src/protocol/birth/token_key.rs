@@ -2,8 +2,7 @@
 //!
 //! etcd rejects a token only if the revision of users and roles in it is below the present one. A restore, a recovery, a
 //! rollback or an empty start can lower that revision, so each cluster ID has a key of its own: the Secret's, followed by
-//! the ID. The birth record lists the clusters that do. Any other cluster uses the Secret's key as it is, and so do agents
-//! of earlier releases, for whom the operator appends the ID in the Secret too.
+//! the ID. The birth record lists the clusters that do. Any other cluster uses the Secret's key as it is.
 
 use super::BirthRecord;
 use crate::values::id::HexId;
@@ -15,7 +14,7 @@ const SEPARATOR: &str = "/cluster-id/";
 /// The length of a cluster ID as text.
 const ID_LENGTH: usize = 16;
 
-/// The key of `cluster`. It is the same whether or not `key` already ends in the ID of any cluster.
+/// The key of `cluster`. It is the same whether or not `key` already ends in the ID of any cluster, as a stored one may.
 #[must_use]
 pub fn of_cluster(key: &[u8], cluster: HexId) -> Vec<u8> {
     let before_id = &key[..key.len().saturating_sub(ID_LENGTH)];

@@ -437,18 +437,13 @@ async fn a_cluster_from_volumes_gets_an_empty_list_that_removes_the_sources_user
 }
 
 #[tokio::test]
-async fn the_token_key_gets_the_id_of_a_cluster_that_has_its_own_and_is_otherwise_left_alone() {
+async fn an_existing_token_key_is_left_alone() {
     let world = World::new(json!([])).await;
     let spec = validate(&world.cluster, &world.cluster.spec).unwrap();
-    let after = async |own: Option<u64>| {
+    let ensured = async || {
         let target = Target::new(&world.client, &world.cluster);
-        target.token_key(&spec, own.map(muster_api::HexId)).await.unwrap();
+        target.token_key(&spec).await.unwrap();
         world.data("db-etcd-token-key")["key"].clone()
     };
-    let key = after(None).await;
-    assert_eq!(after(None).await, key);
-    assert_eq!(after(Some(1)).await, format!("{key}/cluster-id/0000000000000001"));
-    let second = after(Some(2)).await;
-    assert_eq!(second, format!("{key}/cluster-id/0000000000000002"));
-    assert_eq!(after(None).await, second);
+    assert_eq!(ensured().await, ensured().await);
 }

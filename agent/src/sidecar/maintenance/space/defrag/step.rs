@@ -134,7 +134,7 @@ pub(super) fn ensure_copy(facts: &DefragFacts<'_>, member: &Member, live: u64, m
     // The pages of the copy are less full than those that were written one by one.
     let disk = live + live / 4 + margin;
     let spare = (details.room.memory_bytes).map(|limit| usable(limit).saturating_sub(details.heap));
-    let spare = spare.or(details.room.spare_memory_bytes).unwrap_or(u64::MAX);
+    let spare = spare.unwrap_or(u64::MAX);
     let why = match facts.batch {
         _ if disk > details.free => {
             let (size, more) = (name_of(Setting::VolumeSize), gibibytes(disk - details.free));

@@ -280,7 +280,6 @@ fn details_of(member: &mut Member) -> &mut Details {
 
 #[test]
 fn the_largest_batch_is_measured_unless_all_the_data_fits_beside_the_heap() {
-    // An agent of an earlier release reports no limit.
     for (limit, heap, batch, expected) in [
         (Some(400), 100, Batch::Unmeasured, "Defragment("),
         (Some(400), 101, Batch::Unmeasured, "Measure"),
@@ -288,13 +287,11 @@ fn the_largest_batch_is_measured_unless_all_the_data_fits_beside_the_heap() {
         (Some(400), 200, Batch::Bytes(50 * MIB), "Defragment("),
         (Some(400), 200, Batch::Bytes(51 * MIB), "memory limit by 1Gi"),
         (None, 0, Batch::Bytes(10 * MIB), "Defragment("),
-        (None, 0, Batch::Bytes(11 * MIB), "memory limit by 1Gi"),
     ] {
         let mut members = [small(1), large(2), small(3)];
         let details = details_of(&mut members[1]);
         details.heap = heap * MIB;
         details.room.memory_bytes = limit.map(|it| it * MIB);
-        details.room.spare_memory_bytes = Some(20 * MIB);
         let step = Defragmenter::default().decide(&DefragFacts {
             batch,
             ..facts(&members, 0)

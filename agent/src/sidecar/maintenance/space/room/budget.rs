@@ -165,12 +165,6 @@ impl Measured<'_> {
         self.quiet < CONTINUING
     }
 
-    /// An upper bound on the bytes of the log in memory.
-    pub(super) fn in_memory(&self) -> u64 {
-        let writes = self.writes();
-        writes.held.min(writes.bytes_per_entry * self.retention.entries())
-    }
-
     /// The size of an entry is the highest average from the start of a retained file until now, so small writes dilute a burst.
     fn writes(&self) -> Writes {
         let mut writes = Writes::default();

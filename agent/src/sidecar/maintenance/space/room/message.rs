@@ -5,19 +5,17 @@ use muster_api::protocol::status_report::RoomReport;
 use muster_api::reasons::cure::Setting;
 use muster_api::values::flags::limits::{CATCH_UP_ENTRIES, OLD_CATCH_UP_ENTRIES, SNAPSHOT_COUNT};
 
-use super::budget::{Measured, Retention, Shortfall, usable};
+use super::budget::{Measured, Retention, Shortfall};
 use crate::wording::name_of;
 
 /// The report about `pod`. `size_field` names what bounds the size of its volume.
 pub(crate) fn report(measured: &Measured<'_>, was_fatal: bool, pod: &str, size_field: &str) -> RoomReport {
     let shortfall = measured.shortfall(measured.retention);
-    let spare = usable(measured.memory).saturating_sub(measured.in_memory());
     RoomReport {
         shortage: measured
             .is_short()
             .then(|| message(measured, shortfall, pod, size_field)),
         log_is_too_long: shortfall != Shortfall::default(),
-        spare_memory_bytes: Some(if was_fatal { 0 } else { spare }),
         memory_bytes: Some(measured.memory),
         defragmentation_was_fatal: was_fatal,
     }
