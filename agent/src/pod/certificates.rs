@@ -110,7 +110,7 @@ impl Certificates {
         self.dir.join(ROOT_PASSWORD)
     }
 
-    /// The file with the key that signs login tokens. Pod templates of earlier releases have none.
+    /// The file with the key that signs login tokens. A pod template may lack it.
     pub(crate) fn token_key(&self) -> PathBuf {
         self.dir.join(TOKEN_KEY)
     }

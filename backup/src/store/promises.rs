@@ -1,4 +1,4 @@
-//! The promises of the continuous schedules in a store. Older releases take their files for another tool's.
+//! The promises of the continuous schedules in a store.
 
 use muster_api::Reason;
 use object_store::path::Path;

@@ -64,7 +64,7 @@ pub struct Timeline {
     /// What cannot be restored after the first range: from a range's end to the next range, or to the timeline's last segment.
     #[serde(default)]
     pub gaps: Vec<Span>,
-    /// All segments, also those that cannot be restored. Older releases leave it out.
+    /// All segments, also those that cannot be restored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stored: Option<Span>,
 }

@@ -400,7 +400,7 @@ impl Step {
         };
         let arguments = match self {
             Self::Apply | Self::CheckUndone => return None,
-            // A leftover field would keep an operator before 0.6.0 from switching to OnDelete after a handover.
+            // Null leaves no field behind, which Kubernetes would refuse beside OnDelete.
             Self::Partition(0) => strategy("RollingUpdate", "null"),
             Self::Partition(from) => strategy("RollingUpdate", &format!(r#"{{"partition":{from}}}"#)),
             Self::OnDelete => strategy("OnDelete", "null"),

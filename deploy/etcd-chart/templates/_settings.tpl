@@ -137,7 +137,7 @@ Prints something if OpenShift is to choose the IDs, whatever the values name.
 
 {{/*
 What the values change in the pods' security context, as JSON. The IDs of etcd's container apply to the whole pod, because the
-agent moves etcd's files. Release 0.2.0 ignored an ID of 0 there, and root without capabilities could not read its volumes.
+agent moves etcd's files. An ID of 0 is ignored there, because root without capabilities could not read existing volumes.
 */}}
 {{- define "muster-etcd.securityChanges" -}}
 {{- $changes := dict }}

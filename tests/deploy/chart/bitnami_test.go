@@ -142,7 +142,7 @@ func TestTypicalValuesNeedAtMostOneRound(t *testing.T) {
 }
 
 func TestNullMeansTheDefault(t *testing.T) {
-	// Null has turned these off, or emptied them, since release 0.2.0.
+	// Null turns these off, or empties them.
 	off := []string{"agent.image.registry", "networkPolicy.enabled", "pdb.create", "podAntiAffinityPreset", "volumePermissions.image.registry"}
 	for _, on := range []tree{{}, {"handOver": true, "volumePermissions.enabled": true}} {
 		on["auth.rbac.create"] = false

@@ -31,7 +31,7 @@ pub(super) struct Follower {
     /// Its client URL.
     pub(super) url: String,
     pub(super) transferee: Transferee,
-    /// `None` if its agent does not respond, or is from an earlier release.
+    /// `None` if its agent does not respond, or reports no disk.
     pub(super) disk: Option<DiskReport>,
 }
 

@@ -68,7 +68,7 @@ impl Observer {
         member.observed.links = links.map(|(seat, reached)| (seat, seats(reached))).collect();
     }
 
-    /// `None` if that agent cannot tell, like those of earlier releases. A failed request shows no links.
+    /// `None` if that agent cannot tell. A failed request shows no links.
     async fn links_of(&self, host: &str) -> Option<BTreeSet<IpAddr>> {
         match ask_agent(
             &self.report_connections,

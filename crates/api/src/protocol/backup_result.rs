@@ -71,7 +71,7 @@ pub struct SavedSnapshot {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instance: Option<String>,
     /// The data to restore that the cluster's values or manifest named when it was taken; [`NO_PIN`] if they named none. Absent if
-    /// that is unknown, as for an earlier release.
+    /// that is unknown, as before format 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pin: Option<String>,
     /// Seconds that it took.

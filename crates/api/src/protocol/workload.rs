@@ -15,8 +15,8 @@ use crate::values::version::MinorVersion;
 pub const SHRINK: &str = "etcd.etcd.io/shrink";
 
 /// Annotation: the StatefulSet's generation for which [`SHRINK`] was written. Every change of the replicas increments
-/// the generation, so a stale shrink never applies again, even if the replicas return to their old value. A shrink from
-/// an earlier release lacks this annotation, and applies whenever the replicas match.
+/// the generation, so a stale shrink never applies again, even if the replicas return to their old value. A stored shrink
+/// without this annotation applies whenever the replicas match.
 pub const SHRINK_GENERATION: &str = "etcd.etcd.io/shrink-generation";
 
 /// Annotation: the token of the operator's request for a fresh member list. An agent reads the list after seeing the
@@ -37,7 +37,7 @@ pub const POD_PLAN: &str = "etcd.etcd.io/pod-plan";
 pub const VERSION: &str = "etcd.etcd.io/version";
 
 /// Annotation: the image of the agent that the pod template was built with. An admission webhook may have put another
-/// one in its place. StatefulSets of earlier releases lack it.
+/// one in its place. A StatefulSet of format 1 lacks it.
 pub const AGENT_IMAGE: &str = "etcd.etcd.io/agent-image";
 
 /// Annotation: the value of [`POD_PLAN`], followed by the digest of the pod template that the operator wrote with it.

@@ -171,7 +171,7 @@ pub(crate) fn may_bootstrap(observed: &Observed, birth: &Birth, now: Time) -> Re
             "the previous cluster regained quorum: canceling the recovery and rejoining it",
             Action::WithdrawRecovery,
         )),
-        // An agent of an earlier release archived the data first.
+        // Before format 6, a recovery archived the data without recording `begun`.
         _ if !birth.begun && observed.disk.snapshot.is_some() && !observed.lacks_etcdutl => Err(begin()),
         _ => Ok(()),
     }

@@ -88,7 +88,7 @@ pub(crate) fn has_timed_out(watch: LearnerWatch, answers: bool, now: Time) -> bo
     }
 }
 
-/// The time allowed for restoring a snapshot of this size, because an agent before 0.5.0 does not report that it is busy.
+/// The time allowed for restoring a snapshot of this size, even if its agent does not report that it is busy.
 fn restore_time(bytes: u64) -> Duration {
     Duration::from_secs(bytes / RESTORE_RATE).min(LONGEST_RESTORE)
 }

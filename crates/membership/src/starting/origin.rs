@@ -1,4 +1,4 @@
-//! Verifies data whose volume has no recorded owner, because an earlier release wrote it or an administrator put it
+//! Verifies data whose volume has no recorded owner, because it is of format 1 or an administrator put it
 //! there.
 //!
 //! A copy of a live member's volume, for example in another namespace, looks the same. If it started, it would be a

@@ -82,7 +82,7 @@ pub(crate) fn build(
 }
 
 /// The windows of the cluster's other continuous schedules in the same store. An archiver records its own window, but that of a
-/// suspended schedule may not have run since an older release.
+/// suspended schedule may have recorded none, as in a store of format 3.
 fn other_windows(own: &EtcdBackupSchedule, schedules: &[EtcdBackupSchedule]) -> BTreeSet<String> {
     let place = |it: &EtcdBackupSchedule| (it.spec.template.cluster_name.clone(), it.spec.template.store.name());
     let others = schedules

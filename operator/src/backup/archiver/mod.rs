@@ -55,8 +55,8 @@ pub(super) struct ArchiverState {
     pub(super) poll: Next,
 }
 
-/// Creates, updates, stops or deletes a schedule's archiver. A request that the API server rejects, as it does under the RBAC
-/// rules of an older release, is reported in the condition and holds nothing else up.
+/// Creates, updates, stops or deletes a schedule's archiver. A request that the API server rejects
+/// is reported in the condition and holds nothing else up.
 ///
 /// # Errors
 /// A request failed for another cause.

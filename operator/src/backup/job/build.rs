@@ -226,7 +226,7 @@ pub(crate) struct Work<'a> {
     pub(crate) task: &'static str,
     /// The arguments other than those for the store and the certificates.
     pub(crate) arguments: Vec<String>,
-    /// Settings that a pinned image of an earlier release would reject as flags.
+    /// The settings that are passed as environment variables.
     pub(crate) variables: Vec<EnvVar>,
     pub(crate) store: &'a BackupStore,
     pub(crate) settings: BackupJob,

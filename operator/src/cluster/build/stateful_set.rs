@@ -258,10 +258,7 @@ mod tests {
             when_deleted: Some("Delete".into()),
             ..retention()
         });
-        assert!(
-            !same(&older, &live),
-            "an earlier release let the StatefulSet own the claims"
-        );
+        assert!(!same(&older, &live), "a stored StatefulSet may own the claims");
     }
 
     /// Otherwise every reconciliation would write the StatefulSet, and none would replace a pod.

@@ -48,7 +48,7 @@ const TIME_TO_FORM: Duration = Duration::from_secs(300);
 /// The Job's annotation with a digest of its spec, the compare Job's and the pod plan. A change to any restarts the Job at once.
 const SPEC_DIGEST: &str = "etcd.etcd.io/order";
 
-/// Precedes the key of the snapshot that the end was resolved to. Earlier releases record bare keys, which may be before the end.
+/// Precedes the key of the snapshot that the end was resolved to. A stored record may have a bare key, which may be before the end.
 const END_SNAPSHOT: &str = "end=";
 
 /// The state of a restore. The caller reads [`Self::job`] and then [`Self::backup`].

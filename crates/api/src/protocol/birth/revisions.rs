@@ -1,4 +1,4 @@
-//! The birth record's keys about revisions. Earlier releases preserve them as unknown keys.
+//! The birth record's keys about revisions.
 
 use super::{BirthError, BirthRecord, key};
 use crate::protocol::snapshot_source::SnapshotSource;
@@ -59,7 +59,7 @@ mod tests {
             scale(&[("restoredFrom", r#"{"firstRevision":9}"#)]),
             RevisionScale::Short
         );
-        // Releases that wrote no `restoredFrom` added 10^9 to the revision.
+        // A stored record without `restoredFrom` is of a restore that added 10^9 to the revision.
         assert_eq!(scale(&[("snapshot", "b"), ("predecessors", "6")]), RevisionScale::Short);
     }
 

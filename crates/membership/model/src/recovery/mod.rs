@@ -17,7 +17,7 @@ pub const SEATS: usize = 3;
 /// The initial cluster. Its successors have higher numbers.
 pub const OLD: u8 = 1;
 
-/// A deliberate bug, which the search must find. Earlier releases have both.
+/// A deliberate bug, which the search must find.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Bug {
     /// The founder archives its data before it records `begun`.

@@ -94,7 +94,7 @@ impl Observed {
         seat != self.me.seat && self.peers.fresh(now).is_some_and(|peers| !peers.contains_key(&seat))
     }
 
-    /// Whether the etcd of another seat is about to stop. An agent that is silent, or of an earlier release, awaits no turn.
+    /// Whether the etcd of another seat is about to stop. A silent agent awaits no turn.
     pub(crate) fn stop_of(&self, seat: Seat, now: Time) -> Stop {
         match self.report_of(seat, now).map(|report| report.stop).unwrap_or_default() {
             Stop::Unplanned if self.pod_is_terminating(seat, now) => Stop::Imminent,

@@ -84,7 +84,7 @@ pub struct Disk {
     pub wal_seen: bool,
     /// Whether there are files from a start that failed before it wrote a WAL.
     pub leftovers: bool,
-    /// Whether the volume has no recorded owner: an earlier release recorded none, or the data came without an identity
+    /// Whether the volume has no recorded owner: format 1 has none, or the data came without an identity
     /// file.
     pub nameless: bool,
     /// A member that was removed from its cluster, and whose data must not start again.

@@ -24,7 +24,7 @@ pub struct AgentReport {
     pub foreign_revision: Option<u64>,
     /// Whether that revision is of the seat's own data instead, whose etcd finds no quorum.
     pub offers_own_data: bool,
-    /// Its uptime, which stands for the age of its pod. An agent of an earlier release does not report it.
+    /// Its uptime, which stands for the age of its pod. A report of format 1 lacks it.
     pub uptime_seconds: Option<u64>,
     /// Whether its disk is slow, so that leadership should go to another member.
     pub slow_disk: bool,

@@ -54,7 +54,7 @@ pub struct RollbackProgress {
     pub voters: BTreeSet<MemberId>,
     /// The voters that have stopped, and know of no later membership change.
     pub stopped: BTreeSet<MemberId>,
-    /// The founder's [`Prepared::index_limit`]. An agent of an earlier release drops it from the record.
+    /// The founder's [`Prepared::index_limit`]. A stored record may lack it.
     pub index_limit: Option<u64>,
 }
 

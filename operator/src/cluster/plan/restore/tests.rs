@@ -375,9 +375,6 @@ fn every_source_but_the_clusters_own_newest_data_is_checked_for_being_left_over(
             .into_iter()
             .find(|variable| variable.name == "MUSTER_PIN");
         assert_eq!(found.and_then(|variable| variable.value).as_deref(), pin);
-        assert!(
-            !case.arguments().contains("--pin"),
-            "an image of release 0.3.0 would reject it"
-        );
+        assert!(!case.arguments().contains("--pin"), "it is passed as a variable");
     }
 }

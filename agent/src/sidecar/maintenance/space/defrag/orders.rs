@@ -126,7 +126,7 @@ async fn await_result(ctx: &Context, follower: &Member, id: HexId) -> Result<()>
             Some(_) => heard_at = ctx.now(),
             None => ensure!(
                 ctx.now().since(heard_at) < SILENCE_TIMEOUT,
-                "the agent of {} does not report on the order; it may have restarted, or be of an earlier release",
+                "the agent of {} does not report on the order; it may have restarted",
                 follower.name
             ),
         }
