@@ -189,12 +189,6 @@ REFUSED: VALUES.startFromSnapshot.latestOf must be NAMESPACE/NAME or "NAMESPACE/
 REFUSED: VALUES.handOver does not carry {{ . }} over. Create an EtcdBackupSchedule with the same store afterwards, and set VALUES.{{ . }}.enabled=false
 {{- end }}
 {{- end }}
-{{- /* Such an agent would start empty, or without authentication. */}}
-{{- if and (or $start.enabled .Values.auth.rbac.create) (regexMatch "^v?0[.][12][.]" (toString .Values.agent.image.tag)) }}
-REFUSED: VALUES.agent.image.tag names an agent that ignores startFromSnapshot and auth.rbac, so set VALUES.agent.image.tag=null,VALUES.agent.image.digest=null
-{{- else if and (or $start.enabled .Values.auth.rbac.create) (or .Values.agent.image.digest (and .Values.agent.image.tag (not (hasPrefix .Chart.AppVersion (toString .Values.agent.image.tag))))) }}
-WARNING: VALUES.agent.image is pinned. Check that it is release 0.3.0 or later: an older agent starts empty, and without authentication.
-{{- end }}
 {{- if and (or $start.enabled $saving.enabled) (not (hasSuffix "agent" .Values.agent.image.repository)) (not ($saving.image).repository) }}
 REFUSED: VALUES.agent.image.repository does not show where the backup image is. For example, set VALUES.disasterRecovery.image.repository=backup
 {{- end }}

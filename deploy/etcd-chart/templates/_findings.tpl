@@ -88,6 +88,11 @@ WARNING: VALUES.image.tag is this chart's default, but image.repository is not. 
 {{- else if regexMatch "-(debian-|r[0-9]+$)" $image.tag }}
 WARNING: VALUES.image.tag looks like a rebuild of Bitnami's image, whose scripts do not run. {{ $own }}
 {{- end }}
+{{- range list "agent.image" "disasterRecovery.image" }}
+{{- if regexMatch "^v?0[.][0-5]([.]|$)" (include "muster-etcd.valueAt" (list $ (print . ".tag"))) }}
+REFUSED: VALUES.{{ . }}.tag is older than 0.6.0, which this chart needs, so set VALUES.{{ . }}.tag=null,VALUES.{{ . }}.digest=null
+{{- end }}
+{{- end }}
 {{- with .Values.volumePermissions }}
 {{- if and .enabled (eq .image.tag "1.37") (not .image.digest) (regexMatch "(os|bitnami)-shell$" .image.repository) }}
 REFUSED: VALUES.volumePermissions.image.repository is {{ .image.repository }}, but the tag is that of busybox. Name its tag too, or set VALUES.volumePermissions.image.repository=library/busybox

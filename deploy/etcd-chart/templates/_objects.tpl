@@ -188,13 +188,6 @@ annotations: {{ include "muster-etcd.entries" (list . .Values.commonAnnotations 
 {{- end }}
 
 {{/*
-Not empty if this image tag is of a release before 0.5.0.
-*/}}
-{{- define "muster-etcd.isBefore05" -}}
-{{- regexFind "^v?0[.][1-4][.]" (toString .) }}
-{{- end }}
-
-{{/*
 The fields that the pods of hooks and Jobs share, as YAML. An admission policy that accepts the members must accept these pods too.
 */}}
 {{- define "muster-etcd.hookPod" -}}

@@ -31,7 +31,7 @@ with --wait a hook would run only once the members are ready.
 {{- if or $own.url (eq (tpl $own.claim .) (tpl $start.existingClaim .)) }}
 {{- $_ := set $job "own" $own }}
 {{- $_ := set $variables "MUSTER_OWN_STORE" ($own.url | default "file:///own") }}
-{{- else if not (include "muster-etcd.isBefore05" ((.Values.disasterRecovery.image).tag | default .Values.agent.image.tag)) }}
+{{- else }}
 {{- /* A pod with both PVCs would stay Pending if they are in different zones. */}}
 {{- $_ := set $variables "MUSTER_OWN_LISTED" "true" }}
 {{- include "muster-etcd.restoreJob" (dict "root" . "purpose" "compare" "arguments" (list "--list-only" (print "--latest-of=" $ownName)) "store" $own) }}

@@ -11,6 +11,7 @@ metadata:
   annotations:
     etcd.etcd.io/chart-template: {{ sha256sum $pod | trunc 16 | quote }}
     etcd.etcd.io/chart-storage: {{ sha256sum $claims | trunc 16 | quote }}
+    {{- /* The upgrade check of 0.6.0 reads this. */}}
     etcd.etcd.io/chart-version: {{ quote .Chart.Version }}
     {{- with .Values.tls.ownCA }}
     etcd.etcd.io/chart-ca: {{ . }}

@@ -162,7 +162,8 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 		"auth.rbac.allowNoneAuthentication=false":                                       "set etcd.auth.rbac.create",
 		"auth.rbac.rootPassword=a":                                                      "set etcd.auth.rbac.create=true",
 		password + " handOver=true":                                                     "kubectl muster snapshot",
-		password + " agent.image.tag=0.2.0":                                             "agent.image.tag=null",
+		"agent.image.tag=0.5.9":                                                         "agent.image.tag=null",
+		bucket + " disasterRecovery.image.tag=v0.4.0":                                   "disasterRecovery.image.tag=null",
 		bucket + " handOver=true":                                                       "EtcdBackupSchedule",
 		bucket + " disasterRecovery.url=file:///tmp":                                    "must begin with s3://",
 		bucket + " disasterRecovery.cronjob.snapshotHistoryLimit=0":                     "1 or more",
@@ -207,6 +208,12 @@ func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 				t.Errorf("%s with %s: %.500s", settings, advice, output)
 			}
 		}
+	}
+}
+
+func TestEtcdChartAcceptsAgentsFromTheMinimumVersion(t *testing.T) {
+	for _, tag := range []string{"0.6.0", "0.10.1", "1.0.0", "nightly"} {
+		contains(t, asJSON(etcdObjects(t, "agent.image.tag="+tag)[etcdSet]), "agent:"+tag)
 	}
 }
 

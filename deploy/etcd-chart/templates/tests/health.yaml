@@ -50,7 +50,7 @@ spec:
 {{- include "muster-etcd.testPod" (list . "test" $health) }}
 
 {{- /* etcdctl takes any password while authentication is off. */}}
-{{- if and $password (not (include "muster-etcd.isBefore05" .Values.agent.image.tag)) }}
+{{- if $password }}
 {{- $arguments := list "check-password" (print "--endpoint=" $url) }}
 {{- if $secure }}{{ $arguments = concat $arguments (list "--tls-dir=/tls" (print "--tls-name=" $host)) }}{{ end }}
 {{- include "muster-etcd.testPod" (list . "test-auth" (dict "name" "check" "image" (last $pod.initContainers).image "args" $arguments)) }}
