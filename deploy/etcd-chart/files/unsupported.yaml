@@ -4,10 +4,24 @@
 
 refused:
   - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication,
-      auth.client.useAutoTLS, auth.client.existingSecret, auth.peer.useAutoTLS, auth.peer.existingSecret, auth.tls.enabled]
+      auth.tls.enabled]
     unless: tls.mode
     instead: It is accepted if you also set VALUES.tls.mode to CertManager or Secrets, which demands certificates from clients and peers.
     set: VALUES.tls.mode=CertManager
+  - values: &sources [auth.client.useAutoTLS, auth.client.existingSecret, auth.peer.useAutoTLS, auth.peer.existingSecret]
+    unless: tls.mode
+    instead: TLS needs VALUES.tls.mode.
+    set: VALUES.tls.mode=CertManager
+  - values: *sources
+    instead: &certificates The certificates come from cert-manager or tls.secretNames.
+  - values: [auth.client.caFilename, auth.peer.caFilename]
+    instead: *certificates
+  - values: [auth.client.certFilename, auth.peer.certFilename]
+    only: cert.pem
+    instead: *certificates
+  - values: [auth.client.certKeyFilename, auth.peer.certKeyFilename]
+    only: key.pem
+    instead: *certificates
   - values: [disasterRecovery.cronjob.command]
     when: disasterRecovery.enabled
     instead: The CronJob runs muster-backup, which can also upload to disasterRecovery.url.
@@ -68,8 +82,12 @@ refused:
     only: true
     instead: The agents need this object.
   - values: [service.clusterIP, service.loadBalancerIP, service.externalIPs, service.extraPorts, service.clientPortNameOverride,
-      service.peerPortNameOverride, service.nodePorts.peer]
+      service.peerPortNameOverride, service.metricsPortNameOverride, service.nodePorts.peer, service.nodePorts.metrics,
+      service.sessionAffinityConfig]
     instead: &service Create a Service of your own that selects the label etcd.etcd.io/cluster.
+  - values: [service.sessionAffinity]
+    only: None
+    instead: *service
   - values: [service.headless.annotations, serviceAccount.annotations, serviceAccount.labels]
     instead: Use commonLabels or commonAnnotations.
   - values: [serviceAccount.name]
@@ -89,83 +107,95 @@ refused:
   - values: [metrics.podMonitor.relabelings]
     when: metrics.podMonitor.enabled
     instead: Create a PodMonitor of your own that selects the label etcd.etcd.io/cluster.
+  - values: [metrics.podMonitor.scheme]
+    only: http
+    when: metrics.podMonitor.enabled
+    instead: &plain etcd serves its metrics on the pods' port 2381, in plain text.
+  - values: [metrics.podMonitor.tlsConfig]
+    when: metrics.podMonitor.enabled
+    instead: *plain
 
-# Release 0.2.0 accepted these values, so they must not be refused.
+# Each entry has a reason to pass. A default of Bitnami's chart is in every copy of its values, whether or not anybody wants it.
 warned:
+  # It has no effect in Bitnami's chart either.
   - values: [auth.rbac.existingSecretPasswordKey]
     unless: auth.rbac.existingSecret
     instead: It applies only to auth.rbac.existingSecret.
+  # Defaults of Bitnami's chart.
   - values: [disasterRecovery.cronjob.podSecurityContext, disasterRecovery.cronjob.containerSecurityContext]
     when: disasterRecovery.enabled
     instead: The Jobs have the members' security context.
+  # A default of Bitnami's chart.
   - values: [disasterRecovery.cronjob.resourcesPreset]
     only: none
     when: disasterRecovery.enabled
     instead: Write the sizes in disasterRecovery.cronjob.resources.
+  # Defaults of Bitnami's chart.
   - values: [disasterRecovery.pvc.size, disasterRecovery.pvc.storageClassName]
     when: disasterRecovery.enabled
     instead: This chart creates no PVC for snapshots.
+  # Defaults of Bitnami's chart.
   - values: [auth.token.type, auth.token.privateKey, auth.token.signMethod, auth.token.ttl]
     when: auth.token.enabled
     instead: etcd issues its default tokens. For JWTs, put --auth-token into etcdOptions, and mount the key with extraVolumes.
-  - values: [auth.client.useAutoTLS, auth.client.existingSecret, auth.client.caFilename, auth.peer.useAutoTLS, auth.peer.existingSecret,
-      auth.peer.caFilename]
-    instead: &certificates The certificates come from tls.issuerRef or tls.secretNames.
-  - values: [auth.client.certFilename, auth.peer.certFilename]
-    only: cert.pem
-    instead: *certificates
-  - values: [auth.client.certKeyFilename, auth.peer.certKeyFilename]
-    only: key.pem
-    instead: *certificates
+  # False is the default of Bitnami's older charts.
   - values: [serviceAccount.create]
     only: true
     instead: The agents need a ServiceAccount of their own, so the chart creates NAME-agent.
+  # The pod is stricter than asked.
   - values: [automountServiceAccountToken, serviceAccount.automountServiceAccountToken]
     instead: Only the agent's container gets a token.
+  # Defaults of Bitnami's chart.
   - values: [livenessProbe, readinessProbe, startupProbe]
     instead: The probes are fixed, and already wait for a member that joins or starts slowly.
+  # The pod is stricter than asked.
   - values: [containerSecurityContext.allowPrivilegeEscalation, containerSecurityContext.capabilities.add]
     when: containerSecurityContext.enabled
     instead: *confined
+  # The pod is stricter than asked.
   - values: [containerSecurityContext.capabilities.drop]
     only: [ALL]
     when: containerSecurityContext.enabled
     instead: *confined
+  # The pod is stricter than asked.
   - values: [containerSecurityContext.readOnlyRootFilesystem]
     only: true
     when: containerSecurityContext.enabled
     instead: *confined
+  # The pod is stricter than asked.
   - values: [containerSecurityContext.runAsNonRoot]
     only: true
     when: containerSecurityContext.enabled
     instead: *pod
+  # Defaults of Bitnami's chart.
   - values: [defrag.cronjob]
     when: defrag.enabled
     instead: With persistence and at least three members, the agents defragment by themselves. Otherwise run `kubectl muster defrag`.
+  # Defaults of Bitnami's chart.
   - values: [preUpgradeJob]
     when: preUpgradeJob.enabled
     instead: The check before an upgrade has the members' security context, nodeSelector and tolerations. See upgradeCheck.
+  # Parents turn it off: Dynamo does, and OpenEBS during its upgrade.
   - values: [preUpgradeJob.enabled]
     only: true
     instead: The check before an upgrade still runs. To apply the output of helm template, render it with --no-hooks.
+  # Without the type, which is refused, they have no effect in Bitnami's chart either.
   - values: [nodeAffinityPreset.key, nodeAffinityPreset.values]
     unless: affinity
     instead: Write the rule in affinity.
-  - values: [service.sessionAffinity]
-    only: None
-    instead: *service
-  - values: [service.sessionAffinityConfig, service.nodePorts.metrics, service.metricsPortNameOverride]
-    instead: *service
-  - values: [metrics.podAnnotations, metrics.useSeparateEndpoint, metrics.serviceMonitor.enabled, containerPorts.metrics, service.ports.metrics]
+  # Defaults of Bitnami's chart.
+  - values: [metrics.podAnnotations, containerPorts.metrics, service.ports.metrics]
     when: metrics.enabled
     instead: &metrics etcd serves its metrics on the pods' port 2381, in plain text. Use podAnnotations or metrics.podMonitor.enabled.
-  - values: [metrics.podMonitor.scheme]
-    only: http
-    when: metrics.podMonitor.enabled
+  # A chart for APISIX demands it, and the metrics do have a port of their own.
+  - values: [metrics.useSeparateEndpoint]
+    when: metrics.enabled
     instead: *metrics
-  - values: [metrics.podMonitor.tlsConfig]
-    when: metrics.podMonitor.enabled
+  # It has no effect in Bitnami's chart either.
+  - values: [metrics.serviceMonitor.enabled]
+    when: metrics.enabled
     instead: *metrics
+  # A default of Bitnami's chart.
   - values: [volumePermissions.resourcesPreset]
     only: none
     when: volumePermissions.enabled
