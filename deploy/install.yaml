@@ -5798,7 +5798,7 @@ spec:
                   Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
                   SharedTrust, SharedZone, SlowDisk, QuotaExceedsVolume, SuspectQuantity,
                   VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
-                  VolumesTooSmall. Progressing is a deprecated alias of Reconciling.
+                  VolumesTooSmall.
                 items:
                   properties:
                     lastTransitionTime:
@@ -6137,9 +6137,7 @@ spec:
                       nullable: true
                       type: integer
                     followsOrders:
-                      description: |-
-                        True if the agent that last reported for this seat follows orders to replace a
-                        member. The value stays while that agent is down.
+                      description: Always true. The operator of 0.6.0 replaces no member without it.
                       type: boolean
                     logVersion:
                       description: |-
@@ -6218,7 +6216,7 @@ spec:
                       nullable: true
                       type: string
                     supportsRollback:
-                      description: True if the seat's agent supports a rollback in place.
+                      description: Always true. The operator of 0.6.0 starts no rollback without it.
                       type: boolean
                     unreachableMembers:
                       description: |-
@@ -6258,7 +6256,7 @@ spec:
                 nullable: true
                 type: string
               summary:
-                description: Deprecated alias of phase.
+                description: "Not set: use phase. Only the operator of 0.6.0 writes it."
                 nullable: true
                 type: string
               targetVersion:
@@ -9929,67 +9927,6 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   labels:
     app.kubernetes.io/name: muster-operator
-  name: muster-operator-pod-annotations
-spec:
-  policyName: muster-operator-pod-annotations
-  validationActions:
-  - Deny
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  labels:
-    app.kubernetes.io/name: muster-operator
-  name: muster-operator-pod-annotations
-spec:
-  failurePolicy: Fail
-  matchConditions:
-  - expression: >-
-      request.userInfo.username.matches('^system:serviceaccount:[^:]+:muster-operator$')
-    name: operator
-  matchConstraints:
-    resourceRules:
-    - apiGroups:
-      - ""
-      apiVersions:
-      - "*"
-      operations:
-      - UPDATE
-      resources:
-      - pods
-  validations:
-  - expression: >-
-      (has(oldObject.metadata.labels) && 'etcd.etcd.io/cluster' in
-      oldObject.metadata.labels) || (has(oldObject.metadata.ownerReferences) &&
-      oldObject.metadata.ownerReferences.exists(owner, owner.kind == 'EtcdCluster' &&
-      owner.apiVersion.startsWith('etcd.etcd.io/'))) || (has(oldObject.metadata.labels) &&
-      'app.kubernetes.io/managed-by' in oldObject.metadata.labels &&
-      oldObject.metadata.labels['app.kubernetes.io/managed-by'] == 'muster')
-    message: the operator may patch only the pods of etcd clusters
-  - expression: >-
-      has(object.spec) == has(oldObject.spec) && (!has(object.spec) || object.spec ==
-      oldObject.spec) && has(object.metadata.labels) == has(oldObject.metadata.labels)
-      && (!has(object.metadata.labels) || object.metadata.labels ==
-      oldObject.metadata.labels) && has(object.metadata.ownerReferences) ==
-      has(oldObject.metadata.ownerReferences) && (!has(object.metadata.ownerReferences) ||
-      object.metadata.ownerReferences == oldObject.metadata.ownerReferences) && has(object.metadata.finalizers)
-      == has(oldObject.metadata.finalizers) && (!has(object.metadata.finalizers) ||
-      object.metadata.finalizers == oldObject.metadata.finalizers) &&
-      (!has(oldObject.metadata.annotations) || oldObject.metadata.annotations.all(key,
-      has(object.metadata.annotations) && key in object.metadata.annotations &&
-      object.metadata.annotations[key] == oldObject.metadata.annotations[key])) &&
-      (!has(object.metadata.annotations) || object.metadata.annotations.all(key, (has(oldObject.metadata.annotations)
-      && key in oldObject.metadata.annotations) || (key ==
-      'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes' && object.metadata.annotations[key] == 'run')
-      || (key == 'kubectl.kubernetes.io/default-container' &&
-      object.metadata.annotations[key] == 'etcd')))
-    message: "the operator may change a pod only by adding the annotations cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run and kubectl.kubernetes.io/default-container: etcd"
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  labels:
-    app.kubernetes.io/name: muster-operator
   name: muster-operator-jobs
 spec:
   policyName: muster-operator-jobs
@@ -11105,7 +11042,6 @@ rules:
   - get
   - list
   - watch
-  - patch
 - apiGroups:
   - ""
   resources:

@@ -5788,7 +5788,7 @@ spec:
                   Healing, ImageIncomplete, NotRestored, PlainText, EvenSize, SeatsSilent, SharedNode,
                   SharedTrust, SharedZone, SlowDisk, QuotaExceedsVolume, SuspectQuantity,
                   VersionAdvisory, VersionMismatch, VolumeTerminating, VolumesOutdated and
-                  VolumesTooSmall. Progressing is a deprecated alias of Reconciling.
+                  VolumesTooSmall.
                 items:
                   properties:
                     lastTransitionTime:
@@ -6127,9 +6127,7 @@ spec:
                       nullable: true
                       type: integer
                     followsOrders:
-                      description: |-
-                        True if the agent that last reported for this seat follows orders to replace a
-                        member. The value stays while that agent is down.
+                      description: Always true. The operator of 0.6.0 replaces no member without it.
                       type: boolean
                     logVersion:
                       description: |-
@@ -6208,7 +6206,7 @@ spec:
                       nullable: true
                       type: string
                     supportsRollback:
-                      description: True if the seat's agent supports a rollback in place.
+                      description: Always true. The operator of 0.6.0 starts no rollback without it.
                       type: boolean
                     unreachableMembers:
                       description: |-
@@ -6248,7 +6246,7 @@ spec:
                 nullable: true
                 type: string
               summary:
-                description: Deprecated alias of phase.
+                description: "Not set: use phase. Only the operator of 0.6.0 writes it."
                 nullable: true
                 type: string
               targetVersion:
