@@ -189,7 +189,7 @@ pub(super) async fn crash_without_persistence(cx: &Ctx) -> Result<()> {
         .replace("rollback etcd REVISION", "rollback shop 1")
         .replace("recover etcd", "recover shop-etcd --yes");
     if is_replaced {
-        cx.watch.given_up(cluster.name());
+        cx.watch.recovered(cluster.name());
         shell.run(&steps).await?;
     } else {
         shell.run(steps.lines().next().context("no rollback")?).await?;
