@@ -1,6 +1,6 @@
 //! Moves the entries of etcd 3.5 out of the part of the WAL that a member replays.
 //!
-//! etcd 3.7 cannot read those entries, and fails at every start if it finds one (measured with 3.7.3). A member replays
+//! Before 3.7.4, etcd 3.7 cannot read those entries, and fails at every start if it finds one. A member replays
 //! its WAL from its last raft snapshot, and takes a snapshot only after a fixed number of entries, which takes months
 //! in a quiet cluster. So the agents append no-op entries as soon as no member can return to 3.5.
 //!
