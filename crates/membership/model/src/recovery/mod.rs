@@ -259,6 +259,7 @@ impl World {
         let (cluster, outdone) = pairs.into_iter().find(|(cluster, _)| self.is_advised(*cluster))?;
         let mut after = self.clone();
         after.record = Record {
+            formed: true,
             cluster,
             founder: None,
             predecessor: record.cluster,
@@ -275,7 +276,7 @@ impl World {
         let waits = |seat: &usize| self.seats[*seat].up && self.seats[*seat].volume.data == 0;
         let advises = |seat: usize| {
             let why = decide(&self.observed(seat, true), &Memory::default(), NOW).why;
-            why.contains(&format!("{{\"clusterID\":\"{}\"", self.id(cluster)))
+            why.contains(&format!("\"clusterID\":\"{}\"", self.id(cluster)))
         };
         self.seats.iter().any(runs) && (0..SEATS).filter(waits).any(advises)
     }
