@@ -91,7 +91,10 @@ pub(super) async fn under_flux(cx: &Ctx) -> Result<()> {
     ensure!(said.contains("execution error"), "{said}");
     is_open(&cluster, "0.6.0").await?;
     ensure!(cluster.uids().await? == pods, "the pod was replaced");
-    flux.upgrade(&with_choice(values(cx))).await?;
+    // Flux keeps reporting the refusal while it prepares the next attempt.
+    flux.set("values", with_choice(values(cx)));
+    flux.commit().await?;
+    flux.reports("Ready", "UpgradeSucceeded").await?;
     is_open(&cluster, env!("CARGO_PKG_VERSION")).await?;
     flux.use_chart(&earlier);
     flux.upgrade(&values(cx)).await?;
