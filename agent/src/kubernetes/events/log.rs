@@ -271,7 +271,7 @@ fn event_of_removal(member: MemberId, observed: &Observed) -> Option<SeatEvent> 
     let (warning, reason, note) = if own == Some(member) {
         return None;
     } else if seat == observed.me.seat {
-        let note = format!("lost its volume; removed its old member {member} to rejoin as a new member");
+        let note = format!("lost its data or set it aside; removed its old member {member} to rejoin as a new member");
         (true, Reason::MemberReplaced, note)
     } else if wanted && learner {
         let note = format!("learner {member} stalled and was removed; it can join again");

@@ -256,19 +256,19 @@ fn remove_old(
     let all = [Need::Birth, Need::Workload, again[0], again[1]];
     observed.peers.need(now, &all, |cause| {
         let (reason, clause) = cause.of_api_server();
-        let why = format!("this seat's member {old} lost its volume; cannot check the other members: {clause}");
+        let why = format!("this seat's member {old} lost its data; cannot check the other members: {clause}");
         wait(reason, why, RETRY_INTERVAL).reading(again)
     })?;
     // A terminating voter that awaits its turn counts, because it waits for this very seat.
     let stops = |seat| wanted.wants(seat) && observed.stop_of(seat, now) == Stop::Imminent;
     quorum::may_remove(list, &observed.live_without(list, now, stops), wanted, old).map_err(|why| {
-        let why = format!("this seat's member {old} lost its volume but cannot be removed yet: {why}");
+        let why = format!("this seat's member {old} lost its data but cannot be removed yet: {why}");
         wait(Reason::QuorumAtRisk, why, RETRY_INTERVAL).reading(again)
     })?;
     Ok(Draft::act(
         Phase::Joining,
         Reason::ReplacingMember,
-        format!("this seat's member {old} lost its volume: removing it before rejoining"),
+        format!("this seat's member {old} lost its data: removing it before rejoining"),
         [Action::Remove { member: old }],
     )
     .within(pause(observed))
