@@ -157,12 +157,13 @@ impl HealthInput<'_> {
     }
 
     /// The first seat whose agent deals with its member's other data by itself. Its message says what is left to do, if anything.
+    /// The finding can outlast the step that sets the data aside, and a replacement would then delete that data.
     fn repairing_seat(&self) -> Option<&SeatStatus> {
         if self.cluster.spec.sick_member_policy == Some(SickMemberPolicy::Report) || self.is_raised("CORRUPT") {
             return None;
         }
         self.current_seats()
-            .find(|seat| seat.differs_at.is_some() && seat.reason == Reason::MembersDiffer.name())
+            .find(|seat| seat.differs_at.is_some() && seat.reason != Reason::Serving.name())
     }
 
     /// What the leader's agent says about the database.

@@ -23,17 +23,19 @@ fn an_alarm_of_etcd_is_told_with_the_way_out() {
 
 #[test]
 fn no_replacement_is_advised_for_a_member_that_replaces_itself() {
-    let mut case = at_rest(3);
-    let seat = &mut case.status.seats[1];
-    seat.differs_at = Some(9);
-    seat.reason = Reason::MembersDiffer.name().into();
-    seat.why = "it will rejoin".into();
-    let health = case.assess();
-    let message = &health.finding(DEGRADED).unwrap().message;
-    assert!(
-        message.ends_with("-1: it will rejoin") && !message.contains("replace"),
-        "{message}"
-    );
+    for reason in [Reason::MembersDiffer, Reason::ReplacingMember] {
+        let mut case = at_rest(3);
+        let seat = &mut case.status.seats[1];
+        seat.differs_at = Some(9);
+        seat.reason = reason.name().into();
+        seat.why = "it will rejoin".into();
+        let health = case.assess();
+        let message = &health.finding(DEGRADED).unwrap().message;
+        assert!(
+            message.ends_with("-1: it will rejoin") && !message.contains("replace"),
+            "{message}"
+        );
+    }
 }
 
 #[test]
@@ -42,6 +44,7 @@ fn members_with_other_data_are_named_or_nobody_knows_who_is_right() {
         let mut case = at_rest(3);
         for seat in seats {
             case.status.seats[*seat].differs_at = Some(9);
+            case.status.seats[*seat].reason = Reason::Serving.name().into();
         }
         let health = case.assess();
         assert_eq!(health.cause, Some(Reason::MembersDiffer));
