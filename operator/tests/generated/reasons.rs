@@ -29,7 +29,9 @@ fn used() -> BTreeSet<String> {
         let text = std::fs::read_to_string(&path).expect("a file of text");
         let (code, _) = text.split_once("#[cfg(test)]\nmod tests {").unwrap_or((&text, ""));
         // The operator only reads these: an agent writes them.
-        let code = code.replace("seat.reason == Reason::", "");
+        let code = code
+            .replace("seat.reason == Reason::", "")
+            .replace("seat.reason != Reason::", "");
         for rest in code.split("Reason::").skip(1) {
             let end = rest
                 .find(|letter: char| !letter.is_ascii_alphanumeric())
