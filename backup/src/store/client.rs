@@ -47,7 +47,11 @@ impl StoreConnector {
     ) -> Result<Self, BackupError> {
         let allow_http = settings.take("allow_http");
         let is_allowed = allow_http.as_ref().map(Setting::flag).transpose()?;
-        endpoint::complete(settings, allow_http.as_ref().filter(|_| is_allowed == Some(false)))?;
+        let forbids_http = match is_allowed {
+            Some(false) => allow_http.as_ref(),
+            Some(true) | None => None,
+        };
+        endpoint::complete(settings, forbids_http)?;
         let emulator = settings
             .get("azure_storage_use_emulator")
             .map(Setting::flag)

@@ -41,7 +41,8 @@ async fn an_old_snapshot_that_is_offline_is_skipped_and_named() {
     for refusal in [GLACIER, (409, "BlobArchived"), (409, "BlobBeingRehydrated")] {
         let bucket = Bucket::start(&[]).await;
         let world = bucket.world();
-        let (old, next) = (save(&world, 5, 4).await, save(&world, 5, 5).await);
+        let old = save(&world, 5, 4).await;
+        let next = save(&world, 5, 5).await;
         move_offline(&bucket, &old, refusal);
         let listed = world.command(&["list"]).output().await.unwrap();
         let (table, log) = (
@@ -63,7 +64,8 @@ async fn an_old_snapshot_that_is_offline_is_skipped_and_named() {
 async fn the_newest_snapshot_is_not_passed_over_because_it_is_offline() {
     let bucket = Bucket::start(&[]).await;
     let world = bucket.world();
-    let (old, newest) = (save(&world, 5, 4).await, save(&world, 5, 9).await);
+    let old = save(&world, 5, 4).await;
+    let newest = save(&world, 5, 9).await;
     let resolve = ["resolve", "--latest-of", CLUSTER];
     move_offline(&bucket, &newest, GLACIER);
     let message = assert_stops_at(&world, &resolve, &newest).await;
@@ -89,7 +91,8 @@ async fn an_empty_cluster_does_not_win_because_its_predecessor_is_offline() {
 async fn a_left_over_source_waits_if_the_clusters_own_newest_snapshot_is_offline() {
     let (bucket, seat) = (Bucket::start(&[]).await, Seat::start(&[], &[], None).await);
     let world = bucket.world();
-    let (january, june) = (save(&world, 5, 4).await, save(&world, 6, 3_000_000_000_000).await);
+    let january = save(&world, 5, 4).await;
+    let june = save(&world, 6, 3_000_000_000_000).await;
     move_offline(&bucket, &june, GLACIER);
     let source = ["restore", "--key", &january.key, "--to", &seat.url];
     let restore = [&source[..], &["--pin=p", "--own-name", CLUSTER]].concat();

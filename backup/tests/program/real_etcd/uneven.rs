@@ -23,7 +23,8 @@ async fn copy(bench: &Bench, values: &[&str]) -> PathBuf {
 /// Three members, of which the first has other data. The second leads, so the first is a candidate for the watch.
 async fn with_odd_member(odd: &[&str]) -> Bench {
     let mut bench = Bench::start(3, 1, false).await;
-    let (odd, sound) = (copy(&bench, odd).await, copy(&bench, &["sound"]).await);
+    let odd = copy(&bench, odd).await;
+    let sound = copy(&bench, &["sound"]).await;
     bench.members.reset_each(&[&odd, &sound, &sound]).await;
     let status = bench.members.client(1).await.status().await.unwrap();
     let leader = bench.members.client(bench.members.leader().await).await;
@@ -86,7 +87,8 @@ async fn a_member_with_other_data_at_the_same_revision_is_never_watched() {
 #[ignore = "needs etcd: make archive"]
 async fn three_different_copies_give_no_segment() {
     let mut bench = Bench::start(3, 1, false).await;
-    let (one, two) = (copy(&bench, &["a"]).await, copy(&bench, &["a", "b"]).await);
+    let one = copy(&bench, &["a"]).await;
+    let two = copy(&bench, &["a", "b"]).await;
     let three = copy(&bench, &["a", "b", "c"]).await;
     bench.members.reset_each(&[&one, &two, &three]).await;
     let archiver = bench.archiver();
