@@ -63,7 +63,7 @@ pub struct PodFacts {
     pub ready: bool,
     /// Whether the pod has a deletion timestamp.
     pub terminating: bool,
-    /// Whether etcd itself was just seen to follow a leader, which is newer than the agent's report.
+    /// Whether etcd itself was just seen as a voter with a leader, which is newer than the agents' reports and member list.
     pub has_leader: bool,
     /// While a `CORRUPT` alarm is raised, whether etcd has just said that only other members are at fault. That counts in place
     /// of `ready`, because the alarm makes every pod unready.
@@ -236,15 +236,17 @@ impl Facts<'_> {
         };
         let entry = self.status.seats.iter().find(|entry| entry.name == name);
         let has_quorum = |pod: &PodFacts| pod.has_leader || entry.is_some_and(|entry| entry.quorum == Quorum::Ok);
-        let votes = members.is_empty() || own().any(|member| member.role == Role::Voter && member.started);
+        let is_seen_voting = own().next().is_some() && pod.is_some_and(|pod| pod.has_leader);
+        let votes =
+            members.is_empty() || is_seen_voting || own().any(|member| member.role == Role::Voter && member.started);
         // Without a member list, any seat may be a voter.
         let presumed = members.is_empty() && (seat < self.replicas || pod.is_some());
         Seat {
             serves: votes
                 && pod.is_some_and(|pod| pod.sound.unwrap_or(pod.ready) && !pod.terminating && has_quorum(pod))
                 && entry.is_none_or(|entry| entry.differs_at.is_none()),
-            may_vote: presumed || own().any(may_vote),
-            is_learner: own().next().is_some() && own().all(|member| member.role == Role::Learner),
+            may_vote: presumed || is_seen_voting || own().any(may_vote),
+            is_learner: !is_seen_voting && own().next().is_some() && own().all(|member| member.role == Role::Learner),
             listed: members.is_empty() || own().next().is_some(),
             pod: pod.cloned(),
             pvc: pvc.cloned(),

@@ -246,6 +246,38 @@ fn learners_that_wait_for_a_removal_hold_only_what_deletes_data() {
 }
 
 #[test]
+fn a_learner_counts_as_soon_as_its_etcd_shows_the_promotion() {
+    let may_replace = |is_promoted: bool| {
+        let names = Names::new("db");
+        let member = |seat: u32| {
+            let url = names.peer_url(PeerListener::Plain, seat, "ns", "cluster.local");
+            let role = if seat == 2 { "Learner" } else { "Voter" };
+            json!({ "id": format!("a{seat}"), "peerURL": url, "role": role, "started": seat != 2 })
+        };
+        let pod = |seat: u32| PodFacts {
+            scheduled: true,
+            ready: true,
+            has_leader: seat != 2 || is_promoted,
+            ..PodFacts::default()
+        };
+        let members = [0, 1, 2].map(member);
+        let copies = Copies::new(&Facts {
+            names: &names,
+            status: &serde_json::from_value(json!({ "members": members })).unwrap(),
+            ephemeral: true,
+            replicas: 3,
+            holders: Holders::Any,
+            superseded: false,
+            pods: (0..3).map(|seat| (seat, pod(seat))).collect(),
+            pvcs: BTreeMap::new(),
+        });
+        copies.permit(Act::Replace(1)).is_ok()
+    };
+    assert!(may_replace(true));
+    assert!(!may_replace(false));
+}
+
+#[test]
 fn under_a_corrupt_alarm_a_quorum_of_sound_members_may_replace_another() {
     let may_replace = |sound: [Option<bool>; 3], ready, seat| {
         let pod = |sound| PodFacts {
