@@ -160,12 +160,8 @@ async fn plan(kubernetes: &ApiAccess, arguments: &RecoverArguments, show: fn(&st
         show(&format!("\nWarning: {warning}\n"))?;
     }
     // This comes last, so that its advice hides none of the other refusals that --force overrides.
-    let mut entries = look.cluster.status.iter().flat_map(|status| &status.seats);
-    if entries.any(|entry| entry.name == chosen.seat && !entry.has_supported_agent()) {
-        let warning = format!(
-            "the agent of {} is older than {MINIMUM_AGENT} and may ignore spec.revisionScale, which cannot be undone",
-            chosen.seat
-        );
+    let entries = look.cluster.status.iter().flat_map(|status| &status.seats);
+    if let Some(warning) = unsupported_agent(entries, &chosen.seat) {
         ensure!(
             arguments.force,
             "cannot recover {name}: {warning}. Update the agents first, or pass --force"
@@ -185,6 +181,17 @@ fn can_finish<'a>(seats: impl IntoIterator<Item = &'a SeatStatus>, chosen: &str)
          the pod: see {GUIDE}"
     );
     Ok(())
+}
+
+/// The warning if the agent of the chosen seat is older than [`MINIMUM_AGENT`].
+fn unsupported_agent<'a>(seats: impl IntoIterator<Item = &'a SeatStatus>, chosen: &str) -> Option<String> {
+    let seat = seats.into_iter().find(|seat| seat.name == chosen)?;
+    if seat.has_supported_agent() {
+        return None;
+    }
+    Some(format!(
+        "the agent of {chosen} is older than {MINIMUM_AGENT} and may ignore spec.revisionScale, which cannot be undone"
+    ))
 }
 
 /// The survivor with the longest Raft log.
@@ -407,6 +414,18 @@ db-3   ?         ?
         let error = can_finish(&seats, "db-0").unwrap_err().to_string();
         assert!(error.contains("no etcdutl") && error.contains("spec.image"), "{error}");
         assert!(can_finish(&seats, "db-1").is_ok());
+    }
+
+    #[test]
+    fn only_the_chosen_seat_needs_a_supported_agent() {
+        let seats = [("db-0", "0.5.0"), ("db-1", "0.6.0")].map(|(name, version)| SeatStatus {
+            name: name.into(),
+            agent_version: Some(version.into()),
+            ..SeatStatus::default()
+        });
+        let warning = unsupported_agent(&seats, "db-0").unwrap();
+        assert!(warning.contains("db-0 is older than 0.6.0"), "{warning}");
+        assert_eq!(unsupported_agent(&seats, "db-1"), None);
     }
 
     #[test]
