@@ -300,9 +300,6 @@ pub(crate) struct RestoreArguments {
     /// Accept a snapshot from another tool even if its hash is missing or wrong, as in a copy of member/snap/db
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) skip_hash_check: bool,
-    /// Report it if the store goes further than the snapshot at --key
-    #[arg(long, conflicts_with = "latest_of")]
-    pub(crate) report_store_end: bool,
     /// Restore nothing, but list the snapshots of --latest-of for a `restore --own-listed`
     #[arg(long, requires = "latest_of", requires = "unless_voter")]
     pub(crate) list_only: bool,

@@ -58,7 +58,7 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
     let snapshot = prepare(&store, arguments, patience).await?;
     pin::check(&store, arguments, &snapshot.source(), patience).await?;
     let result = match &snapshot {
-        Payload::Stored(ChosenSnapshot::Own(saved, _)) => BackupResult::HandedIn((**saved).clone()),
+        Payload::Stored(ChosenSnapshot::Own(saved)) => BackupResult::HandedIn((**saved).clone()),
         Payload::Stored(ChosenSnapshot::Foreign { .. }) => BackupResult::Imported(snapshot.source()),
         Payload::Rebuilt(_) => BackupResult::Replayed(snapshot.source()),
     };
@@ -156,10 +156,7 @@ async fn prepare(
         return Payload::until(&rebuild, &Wanted::of(cluster, &arguments.point)).await;
     }
     let key = arguments.choice.key.as_deref().unwrap_or_default();
-    let mut snapshot = ChosenSnapshot::find(store, key, arguments.skip_hash_check).await?;
-    if arguments.report_store_end {
-        snapshot.note_store_end(store).await?;
-    }
+    let snapshot = ChosenSnapshot::find(store, key, arguments.skip_hash_check).await?;
     Payload::of(&rebuild, snapshot).await
 }
 

@@ -98,8 +98,7 @@ async fn in_second_store(
             let message = format!("the cluster's compare Job reports: {}", failure.message);
             return Err(BackupError::new(Reason::RestoreHeldUp, message));
         }
-        serde_json::from_str(&answer)
-            .map_err(|_| BackupError::setting("the agent is too old to pass on a list of snapshots"))
+        serde_json::from_str(&answer).map_err(|_| BackupError::setting("the agent has passed on no list of snapshots"))
     } else {
         Ok(Vec::new())
     }

@@ -24,7 +24,7 @@ impl Payload {
     pub(crate) async fn until(rebuild: &Rebuild<'_>, wanted: &Wanted<'_>) -> Result<Self, BackupError> {
         let built = match Route::find(rebuild.store, rebuild.settings, wanted, rebuild.patience).await {
             Ok((route, Destination::Point(point))) => rebuild.until(route, point, wanted).await,
-            Ok((_, Destination::Snapshot(saved))) => return Self::of(rebuild, ChosenSnapshot::Own(saved, None)).await,
+            Ok((_, Destination::Snapshot(saved))) => return Self::of(rebuild, ChosenSnapshot::Own(saved)).await,
             Err(error) => Err(error),
         };
         match built {

@@ -6,7 +6,6 @@ use std::path::Path;
 use hyper::body::Bytes;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
-use muster_api::catalog::Point;
 use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::protocol::snapshot_source::SnapshotSource;
 use muster_api::values::version::Version;
@@ -21,16 +20,15 @@ use crate::store::{SnapshotStore, is_own};
 /// A snapshot in a store.
 #[derive(Debug, Clone)]
 pub(crate) enum ChosenSnapshot {
-    /// A snapshot with an entry. The point is the last one in the store, if `--report-store-end` asks for it and that
-    /// point is later.
-    Own(Box<SavedSnapshot>, Option<Point>),
+    /// A snapshot with an entry.
+    Own(Box<SavedSnapshot>),
     /// It is an object without an entry, in any format that [`unpack`] knows.
     Foreign { object: ObjectMeta, skip_hash_check: bool },
 }
 
 impl From<SavedSnapshot> for ChosenSnapshot {
     fn from(saved: SavedSnapshot) -> Self {
-        Self::Own(Box::new(saved), None)
+        Self::Own(Box::new(saved))
     }
 }
 
@@ -50,26 +48,10 @@ impl ChosenSnapshot {
         }
     }
 
-    /// Records how far the store reaches beyond the snapshot.
-    ///
-    /// # Errors
-    /// The store refuses.
-    pub(crate) async fn note_store_end(&mut self, store: &SnapshotStore) -> Result<(), BackupError> {
-        if let Self::Own(saved, end) = self
-            && let Some((cluster, _)) = saved.key.rsplit_once('/')
-        {
-            *end = store.snapshot_catalog(cluster).await?.beyond(saved).cloned();
-        }
-        Ok(())
-    }
-
     /// Describes it for the cluster's status.
     pub(crate) fn source(&self) -> SnapshotSource {
         match self {
-            Self::Own(saved, end) => SnapshotSource {
-                store_end: end.clone(),
-                ..SnapshotSource::from(&**saved)
-            },
+            Self::Own(saved) => SnapshotSource::from(&**saved),
             Self::Foreign { object, .. } => SnapshotSource {
                 key: Some(object.location.to_string()),
                 taken_at: Timestamp::from_second(object.last_modified.timestamp())
@@ -83,7 +65,7 @@ impl ChosenSnapshot {
     /// Bytes of the snapshot, if they are known before it is unpacked.
     pub(crate) fn size(&self) -> Option<u64> {
         match self {
-            Self::Own(saved, _) => Some(saved.size),
+            Self::Own(saved) => Some(saved.size),
             Self::Foreign { .. } => None,
         }
     }
@@ -95,7 +77,7 @@ impl ChosenSnapshot {
     /// The snapshot is too new. The seat checks the version of another tool's snapshot, which it reads from the
     /// database.
     pub(crate) fn is_readable_for(&self, version: Option<Version>) -> Result<(), BackupError> {
-        let Self::Own(snapshot, _) = self else { return Ok(()) };
+        let Self::Own(snapshot) = self else { return Ok(()) };
         let from = snapshot.etcd_version.parse::<Version>().ok();
         match (from, version) {
             (Some(from), Some(to)) if from.minor_version() > to.minor_version() => Err(BackupError::new(
@@ -122,7 +104,7 @@ impl ChosenSnapshot {
         mut sink: impl AsyncFnMut(Bytes) -> Result<(), BackupError>,
     ) -> Result<(), BackupError> {
         let (object, options) = match self {
-            Self::Own(saved, _) => return download::pass_on(store, settings, saved, sink).await,
+            Self::Own(saved) => return download::pass_on(store, settings, saved, sink).await,
             Self::Foreign {
                 object,
                 skip_hash_check,

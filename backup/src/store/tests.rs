@@ -136,14 +136,13 @@ async fn a_short_window_keeps_the_longer_one_of_another_schedule_until_that_is_s
 }
 
 #[tokio::test]
-async fn the_latest_snapshot_may_be_the_archivers_and_comes_with_the_end_of_the_store() {
+async fn the_latest_snapshot_may_be_the_archivers() {
     let (_folder, store) = folder(&[segment(1, 20)]).await;
     store.write_entry(&snapshot(5, 5), None).await.unwrap();
     store.write_entry(&base(timeline(0), 9, 9), None).await.unwrap();
     let catalog = store.snapshot_catalog(CLUSTER).await.unwrap();
     let latest = catalog.latest_snapshot(Timestamp::now()).unwrap();
-    let end = catalog.beyond(latest);
-    assert_eq!((latest.revision, end.map(|it| it.revision)), (9, Some(20)));
+    assert_eq!(latest.revision, 9);
 }
 
 #[tokio::test]

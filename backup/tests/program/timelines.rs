@@ -6,7 +6,6 @@ use muster_bolt::sha256::Sha256;
 
 use crate::bucket::Bucket;
 use crate::etcd::{REVISION, member, snapshot};
-use crate::seat::Seat;
 use crate::world::CLUSTER;
 
 #[tokio::test]
@@ -40,12 +39,4 @@ async fn list_shows_ranges_and_gaps_and_retention_keeps_their_base() {
     let failure = world.failure(&["resolve", "--latest-of", CLUSTER]).await;
     assert_eq!(failure.reason, Reason::TargetUnreachable.name());
     assert!(failure.message.contains(&format!("the key {}", new.key)), "{failure:?}");
-    let seat = Seat::start(&[], &[], None).await;
-    let restore = ["restore", "--to", &seat.url, "--key", &new.key, "--report-store-end"];
-    world.run(&restore).await.unwrap();
-    let said = seat.talk.lock().unwrap().source.describe();
-    assert!(
-        said.contains("8 revisions behind the store, which has revision 50"),
-        "{said}"
-    );
 }

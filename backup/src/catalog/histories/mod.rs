@@ -161,8 +161,9 @@ fn check_newest(seed: u64, world: &World, catalog: &Catalog) -> u64 {
             .promised
             .iter()
             .filter(|it| it.timeline.cluster_id == snapshot.cluster_id && it.expires >= world.now);
-        let reported = catalog.beyond(snapshot).map_or(snapshot.revision, |end| end.revision);
-        assert!(own.map(|it| it.revision).max() <= Some(reported), "seed {seed}");
+        let archived = catalog.end_of(snapshot.cluster_id).map(|(_, end)| end.revision);
+        let restorable = archived.max(Some(snapshot.revision));
+        assert!(own.map(|it| it.revision).max() <= restorable, "seed {seed}");
     }
     let lineage = Lineage(world.present().lineage.clone());
     if let Ok(found) = catalog.find(RestoreTarget::End, Scope::Cluster(&lineage), now) {

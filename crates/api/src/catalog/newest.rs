@@ -61,13 +61,6 @@ impl Catalog {
         is_later && restored.is_some_and(|restored| source.revision > Some(restored.revision))
     }
 
-    /// The last point that can be restored of a snapshot's cluster, if that is after the snapshot.
-    #[must_use]
-    pub fn beyond(&self, snapshot: &SavedSnapshot) -> Option<&Point> {
-        let (_, end) = self.end_of(snapshot.cluster_id)?;
-        (end.revision > snapshot.revision).then_some(end)
-    }
-
     /// The timeline of the etcd cluster `id` that can be restored to the latest time, and its end.
     #[must_use]
     pub fn end_of(&self, id: HexId) -> Option<(&Timeline, &Point)> {
