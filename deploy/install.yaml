@@ -806,7 +806,7 @@ spec:
                             description: |-
                               Resource requests and limits of the Job's container. Default: requests of 10m
                               CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, and for a restore
-                              with until or a rollback, the default memory limit is 4Gi. The defaults are adjusted
+                              with latestOf or a rollback, the default memory limit is 4Gi. The defaults are adjusted
                               to the namespace's LimitRanges and ResourceQuotas.
                             nullable: true
                             properties:
@@ -7592,7 +7592,7 @@ spec:
                     description: |-
                       Resource requests and limits of the Job's container. Default: requests of 10m
                       CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, and for a restore
-                      with until or a rollback, the default memory limit is 4Gi. The defaults are adjusted
+                      with latestOf or a rollback, the default memory limit is 4Gi. The defaults are adjusted
                       to the namespace's LimitRanges and ResourceQuotas.
                     nullable: true
                     properties:
@@ -8926,7 +8926,7 @@ spec:
                         description: |-
                           Resource requests and limits of the Job's container. Default: requests of 10m
                           CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, and for a restore
-                          with until or a rollback, the default memory limit is 4Gi. The defaults are adjusted
+                          with latestOf or a rollback, the default memory limit is 4Gi. The defaults are adjusted
                           to the namespace's LimitRanges and ResourceQuotas.
                         nullable: true
                         properties:

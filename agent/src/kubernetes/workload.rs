@@ -155,15 +155,15 @@ impl WorkloadReader {
     /// Reads this pod's owner and revision.
     async fn read_pod(&self) -> Result<(), kube::Error> {
         let pod = self.api.pods.get_metadata(&self.api.config.pod).await?;
-        let same = pod.uid().as_deref() == Some(self.api.config.pod_uid.as_str());
+        let is_own = pod.uid().as_deref() == Some(self.api.config.pod_uid.as_str());
         let owner = pod
             .owner_references()
             .iter()
             .find(|o| o.controller == Some(true) && o.kind == "StatefulSet");
         if let Ok(mut known) = self.owner.lock() {
-            *known = owner.filter(|_| same).map(|o| o.uid.clone());
+            *known = if is_own { owner.map(|o| o.uid.clone()) } else { None };
         }
-        if same && let Some(revision) = pod.labels().get("controller-revision-hash") {
+        if is_own && let Some(revision) = pod.labels().get("controller-revision-hash") {
             _ = self.revision.set(revision.clone());
         }
         Ok(())

@@ -1,7 +1,9 @@
 //! The hook of the etcd chart: refuses a Helm upgrade or rollback that would cost the quorum or data.
 //!
 //! Without the operator, Kubernetes replaces the pods. It starts with the highest one even while another is down, and ignores the
-//! PodDisruptionBudget. From 1.37 on, it first deletes all that are not ready. `read` and `password` gather the facts, and the pure `decide` judges them. If a release is to cure an
+//! PodDisruptionBudget. From 1.37 on, it first deletes all that are not ready.
+//!
+//! `read` and `password` gather the facts, and the pure `decide` judges them. If a release is to cure an
 //! outage, `restart` deletes the pods that would keep it from taking effect. `own_secret` decides whether Helm keeps
 //! the Secret of an earlier revision, and `event` records a refusal.
 

@@ -33,7 +33,8 @@ const REJOIN_TIMEOUT: Duration = Duration::from_secs(1_800);
 ///
 /// Use this for a failing disk or a lost node, or to apply another size or class in spec.storage. The seat's data is deleted,
 /// and a new member replicates it from the others. To replace a member that serves, all others must be healthy: in a cluster of 3,
-/// another failure during the replacement loses the quorum. For a member that is down, a quorum is enough. A seat whose PVC never got a volume can be replaced at any time.
+/// another failure during the replacement loses the quorum. For a member that is down, a quorum is enough.
+/// A seat whose PVC never got a volume can be replaced at any time.
 ///
 /// If the disk hangs, the node is down or the pod cannot be scheduled, the agents first remove the member, and the operator
 /// then deletes the PVC and the pod. See docs/guides/healing.md.

@@ -86,7 +86,8 @@ fn a_finding_ends_only_if_no_lucky_try_can_explain_the_agreement() {
     let by_revision = finding(3, OUTVOTED, None);
     let by_hash = finding(3, &[(0, 1, OtherHash), (0, 2, OtherHash)], None);
     let with = |members: [u64; 2], likeness| compared(5, &members.map(|other| (0, other, likeness)));
-    let (known, new) = ([1, 2], [3, 4]);
+    let known = [1, 2];
+    let new = [3, 4];
     for (earlier, members, likeness, ends) in [
         (&by_revision, known, SameRevision, false),
         (&by_revision, known, SameHash, true),

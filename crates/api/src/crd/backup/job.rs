@@ -36,7 +36,7 @@ pub struct BackupJob {
     pub service_account_name: Option<String>,
     /// Resource requests and limits of the Job's container. Default: requests of 10m
     /// CPU and 64Mi memory, limits of 2 CPU and 256Mi memory. With verify, and for a restore
-    /// with until or a rollback, the default memory limit is 4Gi. The defaults are adjusted
+    /// with latestOf or a rollback, the default memory limit is 4Gi. The defaults are adjusted
     /// to the namespace's LimitRanges and ResourceQuotas.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceRequirements>,
