@@ -46,7 +46,7 @@ fn ephemeral(pods: &[PodView], members: &[MemberStatus], holders: Holders) -> Co
         scheduled: true,
         ready: pod.ready,
         terminating: pod.terminating,
-        has_leader: true,
+        has_leader: pod.ready,
         sound: None,
     };
     Copies::new(&Facts {
