@@ -34,14 +34,6 @@ func record(t *testing.T, path string, lines []string) {
 	}
 }
 
-// corrected maps a released default that has changed to the present one. The changelog has the upgrade step of each.
-var corrected = strings.NewReplacer(
-	`auth.rbac.create = false`, `auth.rbac.create = ""`,
-	"v3.6.16", "v3.6.18",
-	`resources = {"limits":{"memory":"256Mi"},"requests":{"cpu":"10m","memory":"32Mi"}}`,
-	`resources = {"limits":{"memory":"256Mi"},"requests":{"cpu":"200m","memory":"32Mi"}}`,
-)
-
 func TestReleasedValuesMayLimitTheOperatorBelowItsDefaultRequest(t *testing.T) {
 	for limit, request := range map[string]string{"100m": "100m", "0.1": "0.1", "500m": "200m", "1": "200m"} {
 		output, err := helm(t, "template", "muster", chart, "--kube-version", older, "--set", "resources.limits.cpu="+limit)
@@ -68,7 +60,7 @@ func TestReleasedValuesKeepTheirDefaults(t *testing.T) {
 		record(t, filepath.Join(releases, os.Getenv("RELEASE"), list), present)
 		for _, path := range released(t, list) {
 			for line := range strings.Lines(read(t, path)) {
-				if !slices.Contains(present, corrected.Replace(line)) {
+				if !slices.Contains(present, line) {
 					t.Errorf("%s has what is gone now: %s", path, line)
 				}
 			}
@@ -84,16 +76,13 @@ var keptFields = map[string][]string{
 	"Secret":      {"type", "data"},
 	"CronJob":     {"spec.schedule", "spec.jobTemplate.spec.template.spec.volumes"},
 	"RoleBinding": {"roleRef"},
-	"Certificate": {"spec.secretName", "spec.issuerRef"},
+	"Certificate": {"spec.secretName", "spec.issuerRef", "spec.commonName", "spec.privateKey"},
+	"Issuer":      {"spec"},
 }
 
 func TestReleasedValuesOfTheEtcdChartUpgradeTheirObjects(t *testing.T) {
 	for _, values := range released(t, "etcd-chart/*.yaml") {
 		arguments := []string{"template", "db", etcdChart, "--namespace", "prod", "--kube-version", older, "--no-hooks", "--values", values}
-		// This is the upgrade step for a release that was open by default.
-		if text := read(t, values); !strings.Contains(text, "auth:") && !strings.Contains(text, "tls:") {
-			arguments = append(arguments, open)
-		}
 		output, err := helm(t, arguments...)
 		if err != nil {
 			t.Fatalf("%s: %s", values, output)
@@ -107,7 +96,7 @@ func TestReleasedValuesOfTheEtcdChartUpgradeTheirObjects(t *testing.T) {
 		// The tags of Muster's images follow the chart's version.
 		then := strings.TrimSpace(read(t, filepath.Join(values, "../../version.txt")))
 		now := parse(t, read(t, etcdChart+"/Chart.yaml"))["appVersion"].(string)
-		manifest := strings.NewReplacer("\n", "\n---\n", "agent:"+then, "agent:"+now, "backup:"+then, "backup:"+now).Replace(corrected.Replace(read(t, path)))
+		manifest := strings.NewReplacer("\n", "\n---\n", "agent:"+then, "agent:"+now, "backup:"+then, "backup:"+now).Replace(read(t, path))
 		for name, object := range parseObjects(t, manifest) {
 			if object["kind"] == "Job" {
 				name = restoreJob(present, name)

@@ -100,8 +100,8 @@ pub(crate) async fn values_of(cx: &Ctx, settings: &[&str]) -> Result<Value> {
     Ok(serde_saphyr::from_str(&helm.template(settings).await?)?)
 }
 
-/// The commit of release 0.6.0.
-pub(crate) const RELEASED: &str = "4df560a6";
+/// The commit of release 0.6.0, whose etcd chart is open by default, and has the oldest supported agent.
+pub(crate) const OLDEST: &str = "4df560a6";
 
 /// Extracts the etcd chart of a commit, and returns its path. Beside it, the tests' parent chart has its usual place.
 pub(crate) async fn earlier_chart(cx: &Ctx, commit: &str) -> Result<String> {

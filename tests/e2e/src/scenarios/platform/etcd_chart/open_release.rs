@@ -7,7 +7,7 @@ use super::under_argocd::{ArgoCd, CHART as IN_GIT};
 use super::under_flux::Flux;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::{Helm, OPEN, RELEASED, earlier_chart};
+use crate::helm::{Helm, OPEN, OLDEST, earlier_chart};
 use crate::scenarios::platform::shell::Shell;
 use crate::wait::{secs, until};
 
@@ -42,7 +42,7 @@ async fn is_open(cluster: &Cluster<'_>, version: &str) -> Result<()> {
 }
 
 pub(super) async fn with_helm(cx: &Ctx) -> Result<()> {
-    let earlier = earlier_chart(cx, RELEASED).await?;
+    let earlier = earlier_chart(cx, OLDEST).await?;
     let file = cx.scratch("given")?.join("values.json");
     std::fs::write(&file, values(cx).to_string())?;
     let given = format!("--values={}", file.display());
@@ -74,7 +74,7 @@ pub(super) async fn with_helm(cx: &Ctx) -> Result<()> {
 }
 
 pub(super) async fn under_flux(cx: &Ctx) -> Result<()> {
-    let earlier = earlier_chart(cx, RELEASED).await?;
+    let earlier = earlier_chart(cx, OLDEST).await?;
     let flux = Flux::new(cx, &earlier).await?;
     // The guide warns of this strategy, but a refusal of the values must not set it off.
     flux.set(
@@ -102,7 +102,7 @@ pub(super) async fn under_flux(cx: &Ctx) -> Result<()> {
 }
 
 pub(super) async fn under_argocd(cx: &Ctx) -> Result<()> {
-    let earlier = earlier_chart(cx, RELEASED).await?;
+    let earlier = earlier_chart(cx, OLDEST).await?;
     let present = cx.world.bed.root().join(CHART).display().to_string();
     let argocd = ArgoCd::new(cx).await?;
     let application = &argocd.application;

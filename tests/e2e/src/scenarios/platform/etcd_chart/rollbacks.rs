@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
 use crate::ctx::Ctx;
-use crate::helm::{Helm, RELEASED, earlier_chart};
+use crate::helm::{Helm, OLDEST, earlier_chart};
 
 const CHART: &str = "deploy/etcd-chart";
 const EXAMPLES: &str = "tests/deploy/chart/etcd-values";
@@ -75,7 +75,7 @@ impl Example {
 
 pub(super) async fn run(cx: &Ctx) -> Result<()> {
     let examples = Example::all(cx)?;
-    let charts = [CHART.to_owned(), earlier_chart(cx, RELEASED).await?];
+    let charts = [CHART.to_owned(), earlier_chart(cx, OLDEST).await?];
     let mut starts = Vec::new();
     for chart in &charts {
         for major in ["3", "4"] {

@@ -5,7 +5,7 @@ metadata:
   name: etcd
 spec:
   size: 3
-  version: 3.6.16
+  version: 3.6.18
   network:
     # Moves the JSON gateway off port 2379, which makes gRPC faster.
     httpPort: 2378

@@ -1,0 +1,1 @@
+auth: {rbac: {create: false}}

@@ -1,0 +1,1 @@
+tls: {mode: CertManager}
