@@ -58,8 +58,8 @@ impl Lockout {
                  key followed by -previous",
             ),
             Self::Rejected => Risky.because(
-                "etcd rejects the root password of the new pods, which need the present one to change it. Add that to the \
-                 Secret in auth.rbac.existingSecret, under the password's key followed by -previous (by default \
+                "etcd rejects the root password of the new pods. To keep the clients' password, use the former values \
+                 (--reset-then-reuse-values). To change it, the pods need the present one: add that to the Secret in auth.rbac.existingSecret, under the password's key followed by -previous (by default \
                  etcd-root-password-previous), or set auth.rbac.previousRootPassword beside rootPassword. If you have \
                  just edited the Secret of the running pods, wait 2 min instead",
             ),

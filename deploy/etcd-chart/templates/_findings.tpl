@@ -108,7 +108,7 @@ REFUSED: VALUES.volumePermissions.image.repository is {{ .image.repository }}, b
 {{- else if and (hasPrefix "root-password" $flag) (or .value .valueFrom) }}
 REFUSED: VALUES.extraEnvVars has {{ .name }}, which only Bitnami's scripts read. To keep that password, use `--set VALUES.auth.rbac.create=true,
 {{- with (.valueFrom).secretKeyRef }}VALUES.auth.rbac.existingSecret={{ .name }},VALUES.auth.rbac.existingSecretPasswordKey={{ .key }}
-{{- else }}VALUES.auth.rbac.rootPassword=PASSWORD{{ if $.Values.auth.rbac.existingSecret }},VALUES.auth.rbac.existingSecret=null{{ end }}
+{{- else }}VALUES.auth.rbac.rootPassword="${ETCD_ROOT_PASSWORD:?}"{{ if $.Values.auth.rbac.existingSecret }},VALUES.auth.rbac.existingSecret=null{{ end }}
 {{- end }}` in place of the variable.
 {{- else if and (hasSuffix "client-cert-auth" $flag) (eq $.Values.tls.mode "Disabled") (ne (toString .value) "false") }}
 REFUSED: VALUES.extraEnvVars has {{ .name }}, which the agent sets. To go on demanding certificates, use VALUES.tls.mode in place of the variable.

@@ -91,13 +91,37 @@ because the release may be about to create it.
 {{- toJson $all }}
 {{- end }}
 
+{{/*
+Whether this chart's running cluster is "open" or "protected". It is empty if there is none, and always with helm template and Argo CD,
+so no advice may assume that the cluster is new.
+*/}}
+{{- define "muster-etcd.presentAccess" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "muster-etcd.name" .) }}
+{{- if dig "metadata" "annotations" "etcd.etcd.io/chart-template" "" $set }}
+{{- regexMatch `"name":"muster-(password|tls)"` (toJson $set.spec.template.spec.volumes) | ternary "protected" "open" }}
+{{- end }}
+{{- end }}
+
+{{/*
+The lines of a refusal that offer the former values, and the password in the Secret that the README creates and rootPassword writes.
+No refusal offers a new password, because an upgrade would give it to root and lock the clients out.
+*/}}
+{{- define "muster-etcd.offerValues" -}}
+--reset-then-reuse-values    # makes helm upgrade keep the release's values; with another tool, pass them all again
+{{- end }}
+{{- define "muster-etcd.offerPassword" -}}
+{{- $name := include "muster-etcd.name" . -}}
+--set VALUES.auth.rbac.existingSecret={{ $name }}    # the password in the Secret {{ $name }}; for a new cluster, first create it as in docs/guides/etcd-chart.md
+{{- end }}
+
 {{- define "muster-etcd.findings.password" -}}
 {{- $rbac := .Values.auth.rbac }}
-{{- $secret := print (include "muster-etcd.name" .) "-root" }}
 {{- if not $rbac.create }}
 {{- include "muster-etcd.findings.open" . }}
 {{- else if not (or $rbac.rootPassword $rbac.existingSecret) }}
-REFUSED: VALUES.auth.rbac.create needs a password, and this chart generates none. Existing data keeps the one that it has: see docs/guides/migration-from-helm.md. For a new cluster, run `kubectl --namespace {{ .Release.Namespace }} create secret generic {{ $secret }} --from-literal=etcd-root-password="$(openssl rand -hex 24)"`, and set VALUES.auth.rbac.existingSecret={{ $secret }}
+REFUSED: VALUES.auth.rbac.create needs a password, and this chart generates none. Existing data keeps the one that it has, so use one of these:
+  {{ include "muster-etcd.offerValues" . }}
+  {{ include "muster-etcd.offerPassword" . }}
 {{- else if $rbac.existingSecret }}
 {{- range list "rootPassword" "previousRootPassword" }}
 {{- if get $rbac . }}
@@ -111,7 +135,8 @@ REFUSED: VALUES.auth.rbac.rootPassword has more than 72 bytes, which etcd cannot
 {{- $kept := dig "data" "etcd-root-password" "" (lookup "v1" "Secret" .Release.Namespace $name) }}
 {{- $hasData := eq (dig "data" "phase" "" (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-birth"))) "formed" }}
 {{- if and $hasData $kept (ne $kept (b64enc $rbac.rootPassword)) }}
-REFUSED: VALUES.auth.rbac.rootPassword would overwrite the one in the Secret {{ $name }}, which the data of an earlier release needs. To start empty, delete that data (docs/guides/etcd-chart.md#uninstall). To keep it, set VALUES.auth.rbac.existingSecret={{ $name }}
+REFUSED: VALUES.auth.rbac.rootPassword would overwrite the one in the Secret {{ $name }}, which the data of an earlier release needs. To keep that data and its clients, add this, or else delete the data first (docs/guides/etcd-chart.md#uninstall):
+  --set VALUES.auth.rbac.existingSecret={{ $name }}
 {{- end }}
 {{- end }}
 {{- if and $rbac.create .Values.handOver (eq .Values.tls.mode "Disabled") }}
@@ -138,13 +163,25 @@ The findings without authentication. They print no value, because some are passw
 {{- $asking = append $asking "VALUES.auth.rbac.allowNoneAuthentication" }}
 {{- $withdrawn = append $withdrawn "VALUES.auth.rbac.allowNoneAuthentication=true" }}
 {{- end }}
+{{- $isUndecided := and (not $rbac.isOff) (eq .Values.tls.mode "Disabled") }}
+{{- $access := "" }}
+{{- if or $asking $isUndecided }}{{ $access = include "muster-etcd.presentAccess" . }}{{ end }}
 {{- if $asking }}
+{{- $protect := "To demand a password, which locks out the clients that lack it, put it into VALUES.auth.rbac.rootPassword or existingSecret, and add `--set VALUES.auth.rbac.create=true`" }}
+{{- $keepOpen := printf "To keep etcd open, add `--set %s,VALUES.auth.rbac.create=false`" (join "," $withdrawn) }}
 REFUSED: {{ join " and " $asking }} would not protect etcd, because authentication is off. Choose one of these:
-  To demand a password, put it into VALUES.auth.rbac.rootPassword or existingSecret, and add `--set VALUES.auth.rbac.create=true`
-  To keep etcd open, add `--set {{ join "," $withdrawn }},VALUES.auth.rbac.create=false`
-{{- else if and (not $rbac.isOff) (eq .Values.tls.mode "Disabled") }}
-REFUSED: Every client that reaches etcd would have full access. Choose one of these. If you upgrade a release that is open, choose the last, or its clients are locked out:
-  --set VALUES.auth.rbac.rootPassword="$(openssl rand -hex 24)"    # a password, which goes into the Secret {{ include "muster-etcd.name" . }}
+  {{ ternary (list $keepOpen $protect) (list $protect $keepOpen) (eq $access "open") | join "\n  " }}
+{{- else if and $isUndecided (eq $access "protected") }}
+REFUSED: Every client that reaches etcd would have full access, because the values have lost the password or the TLS settings of the running cluster. To keep those, add:
+  {{ include "muster-etcd.offerValues" . }}
+{{- else if and $isUndecided (eq $access "open") }}
+REFUSED: Every client that reaches etcd would have full access, as in the running cluster. A password would lock out the clients that lack it (docs/guides/etcd-chart-password.md). To keep etcd open, add:
+  --reset-then-reuse-values --set VALUES.auth.rbac.create=false    # with another tool than Helm, add this value to the former ones
+{{- else if $isUndecided }}
+REFUSED: Every client that reaches etcd would have full access. If the cluster exists, it needs its former values:
+  {{ include "muster-etcd.offerValues" . }}
+  Otherwise choose one of these. For a cluster that exists, choose what it has now, or its clients are locked out:
+  {{ include "muster-etcd.offerPassword" . }}
   --set VALUES.tls.mode=CertManager    # client certificates, from cert-manager
   --set VALUES.auth.rbac.create=false    # no authentication
 {{- else if .Values.adoptVolumes }}

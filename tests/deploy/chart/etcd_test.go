@@ -158,7 +158,7 @@ func TestEtcdChartKeepsEveryObjectAfterAHandover(t *testing.T) {
 
 func TestEtcdChartNamesTheAlternativeToWhatItCannotDo(t *testing.T) {
 	for settings, expected := range map[string]string{
-		"auth.rbac.create=true":                                                         "create secret generic shop-etcd-root",
+		"auth.rbac.create=true":                                                         "auth.rbac.existingSecret=shop-etcd",
 		"auth.rbac.allowNoneAuthentication=false":                                       "set etcd.auth.rbac.create",
 		"auth.rbac.rootPassword=a":                                                      "set etcd.auth.rbac.create=true",
 		password + " handOver=true":                                                     "kubectl muster snapshot",

@@ -44,6 +44,18 @@ func TestAnOpenClusterIsAChoiceAndEachLineOfTheRefusalMakesOne(t *testing.T) {
 	}
 }
 
+// Without lookup, an upgrade that has dropped its values looks like an install.
+func TestARefusalFirstOffersTheFormerValuesAndNeverANewPassword(t *testing.T) {
+	for _, values := range []string{"{}", "auth: {rbac: {create: true}}"} {
+		refusal, _ := asWritten(t, parse(t, values))
+		offers := captures(`(?m)^  (--.*?)    #`, refusal)
+		if len(offers) < 2 || strings.Contains(refusal, "openssl") || strings.Contains(refusal, "rootPassword") {
+			t.Fatalf("%s: %.900s", values, refusal)
+		}
+		equal(t, values, offers[:2], []string{"--reset-then-reuse-values", "--set etcd.auth.rbac.existingSecret=shop-etcd"})
+	}
+}
+
 func TestEverySpellingOfTheChoiceCounts(t *testing.T) {
 	for values, expected := range map[string][]string{
 		"{rbac: {create: false}}":        nil,

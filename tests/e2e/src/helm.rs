@@ -100,6 +100,20 @@ pub(crate) async fn values_of(cx: &Ctx, settings: &[&str]) -> Result<Value> {
     Ok(serde_saphyr::from_str(&helm.template(settings).await?)?)
 }
 
+/// The options that a refusal of the etcd chart offers on lines of their own, in their order.
+pub(crate) fn offers(refusal: &anyhow::Error) -> Vec<String> {
+    let text = format!("{refusal:#}");
+    let lines = text.lines().filter(|line| line.starts_with("  --"));
+    let options = lines.filter_map(|line| line.split(" #").next());
+    options.map(|options| options.trim().to_owned()).collect()
+}
+
+/// The first of those, which is what users paste.
+pub(crate) fn first_offer(refusal: &anyhow::Error) -> Result<String> {
+    let first = offers(refusal).into_iter().next();
+    first.with_context(|| format!("nothing is offered: {refusal:#}"))
+}
+
 /// The commit of release 0.6.0, whose etcd chart is open by default, and has the oldest supported agent.
 pub(crate) const OLDEST: &str = "4df560a6";
 

@@ -74,6 +74,14 @@ impl<'a> Shell<'a> {
         Ok(printed)
     }
 
+    /// Runs a script that must fail, and returns its error.
+    pub(super) async fn refusal(&self, script: &str) -> Result<anyhow::Error> {
+        let error = self.run(script).await.err();
+        let error = error.with_context(|| format!("{script} has succeeded"))?;
+        self.cx.step(format!("{error:#}"));
+        Ok(error)
+    }
+
     /// Runs a script that must not finish, and stops it with its commands once `reached` has finished.
     pub(super) async fn interrupt(&self, script: &str, reached: impl Future<Output = Result<()>>) -> Result<()> {
         self.cx.step(script.lines().next().unwrap_or_default());

@@ -7,8 +7,7 @@ use super::under_argocd::{ArgoCd, CHART as IN_GIT};
 use super::under_flux::Flux;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::{Helm, OPEN, OLDEST, earlier_chart};
-use crate::scenarios::platform::shell::Shell;
+use crate::helm::{Helm, OLDEST, OPEN, earlier_chart, first_offer};
 use crate::wait::{secs, until};
 
 const CHART: &str = "deploy/etcd-chart";
@@ -56,6 +55,11 @@ pub(super) async fn with_helm(cx: &Ctx) -> Result<()> {
         cx.step(format!("helm upgrade {option}"));
         let error = helm.send("upgrade", &[option]).await.err().context("Helm went ahead")?;
         ensure!(error.to_string().contains(REFUSAL), "{error}");
+        let offer = first_offer(&error)?;
+        ensure!(
+            offer == format!("--reset-then-reuse-values {}", OPEN.replacen('=', " ", 1)),
+            "{error}"
+        );
         // k3s uninstalls a release that has failed.
         let status = helm.output("status", &[]).await?;
         ensure!(
@@ -134,30 +138,4 @@ pub(super) async fn under_argocd(cx: &Ctx) -> Result<()> {
     use_chart(&earlier).await?;
     argocd.sync(&values(cx)).await?;
     is_open(&cluster, "0.6.0").await
-}
-
-/// The README's commands, and the same installation again over the data that an uninstall has kept.
-pub(super) async fn first_install(cx: &Ctx) -> Result<()> {
-    let readme = std::fs::read_to_string(cx.world.bed.root().join("README.md"))?;
-    let commands = crate::page::code(&readme, "helm install etcd").context("no such commands")?;
-    let (_push, commands) = commands.split_once('\n').context("one line")?;
-    let commands = commands.replace("--values out/images.yaml", "");
-    let shell = Shell::new(cx, &[cx.path_from("helm.sh", &[]).await?]).await?;
-    shell.run(&commands).await?;
-    let open = shell.run("kubectl exec etcd-0 -c etcd -- etcdctl get hello").await;
-    ensure!(format!("{open:?}").contains("user name is empty"), "{open:?}");
-    shell
-        .run("helm uninstall etcd && kubectl wait pods --all --for delete --timeout 2m")
-        .await?;
-    let error = shell
-        .run(&commands)
-        .await
-        .err()
-        .context("the password was overwritten")?;
-    let advice = "auth.rbac.existingSecret=etcd";
-    ensure!(error.to_string().contains(advice), "{error}");
-    shell
-        .run(&commands.replace("--wait", &format!("--set {advice} --wait")))
-        .await
-        .map(drop)
 }
