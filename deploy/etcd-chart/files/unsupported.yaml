@@ -1,27 +1,23 @@
 # Values of Bitnami's chart that ask for something that this chart does not do. A value passes if it is empty, false, or equal to
 # `only`. An entry applies only while the value under `when` is set, and the one under `unless` is not. VALUES. is the prefix in a parent.
-# A refusal advises turning the value off, unless that would admit more clients: then `set` has the settings.
+# A refusal advises turning the value off, unless that would admit more clients: then `set` has the settings, as a template.
 
 refused:
   - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication,
       auth.tls.enabled]
     unless: tls.mode
-    instead: It is accepted if you also set VALUES.tls.mode to CertManager or Secrets, which demands certificates from clients and peers.
-    set: VALUES.tls.mode=CertManager
-  - values: &sources [auth.client.useAutoTLS, auth.client.existingSecret, auth.peer.useAutoTLS, auth.peer.existingSecret]
+    instead: It is accepted together with VALUES.tls.mode, which demands certificates from clients and peers.
+    set: &tls '{{ include "muster-etcd.tlsSettings" . }}'
+  - values: [auth.client.existingSecret, auth.peer.existingSecret]
+    unless: tls.mode
+    instead: So that your certificates stay valid, first issue etcd's three from the same CA (docs/guides/etcd-chart.md#bring-your-certificates).
+    set: *tls
+  - values: &automatic [auth.client.useAutoTLS, auth.peer.useAutoTLS]
     unless: tls.mode
     instead: TLS needs VALUES.tls.mode.
-    set: VALUES.tls.mode=CertManager
-  - values: *sources
-    instead: &certificates The certificates come from cert-manager or tls.secretNames.
-  - values: [auth.client.caFilename, auth.peer.caFilename]
-    instead: *certificates
-  - values: [auth.client.certFilename, auth.peer.certFilename]
-    only: cert.pem
-    instead: *certificates
-  - values: [auth.client.certKeyFilename, auth.peer.certKeyFilename]
-    only: key.pem
-    instead: *certificates
+    set: *tls
+  - values: *automatic
+    instead: &certificates etcd's certificates come from cert-manager or tls.secretNames.
   - values: [disasterRecovery.cronjob.command]
     when: disasterRecovery.enabled
     instead: The CronJob runs muster-backup, which can also upload to disasterRecovery.url.
@@ -121,6 +117,20 @@ warned:
   - values: [auth.rbac.existingSecretPasswordKey]
     unless: auth.rbac.existingSecret
     instead: It applies only to auth.rbac.existingSecret.
+  # A parent mounts these in its own pods. tls.mode protects etcd whatever they say.
+  - values: [auth.client.existingSecret, auth.peer.existingSecret, auth.client.caFilename, auth.peer.caFilename]
+    when: tls.mode
+    instead: *certificates
+  # The same.
+  - values: [auth.client.certFilename, auth.peer.certFilename]
+    only: cert.pem
+    when: tls.mode
+    instead: *certificates
+  # The same.
+  - values: [auth.client.certKeyFilename, auth.peer.certKeyFilename]
+    only: key.pem
+    when: tls.mode
+    instead: *certificates
   # Defaults of Bitnami's chart.
   - values: [disasterRecovery.cronjob.podSecurityContext, disasterRecovery.cronjob.containerSecurityContext]
     when: disasterRecovery.enabled

@@ -3,7 +3,7 @@ The templates in this file find the values that would not get what they ask for.
 WARNING. VALUES. stands for the prefix of this chart's values in a parent.
 */}}
 {{- define "muster-etcd.findings" -}}
-{{- range list "unsupported" "cluster" "images" "flags" "pods" "network" "password" "backup" }}
+{{- range list "unsupported" "cluster" "images" "flags" "pods" "network" "tls" "password" "backup" }}
 {{ include (print "muster-etcd.findings." .) $ | replace "VALUES." (include "muster-etcd.prefix" $) }}
 {{- end }}
 {{- end }}
@@ -22,7 +22,7 @@ Applies files/unsupported.yaml. It prints no value, because some are passwords.
 {{- $text := include "muster-etcd.valueAt" (list $ $path) }}
 {{- if has $text (ternary $off (list "" $only) (empty $only)) }}
 {{- else if eq $outcome "refused" }}
-REFUSED: VALUES.{{ $path }} is not supported{{ with $only }}, except as {{ . }}{{ end }}. {{ $entry.instead }} To continue, set {{ $entry.set | default (printf "VALUES.%s=%s" $path ($only | default (ternary "false" "null" (eq $text "true")))) }}
+REFUSED: VALUES.{{ $path }} is not supported{{ with $only }}, except as {{ . }}{{ end }}. {{ $entry.instead }} To continue, set {{ tpl ($entry.set | default "") $ | default (printf "VALUES.%s=%s" $path ($only | default (ternary "false" "null" (eq $text "true")))) }}
 {{- else }}
 WARNING: VALUES.{{ $path }} is ignored. {{ $entry.instead }}
 {{- end }}
@@ -196,16 +196,6 @@ REFUSED: VALUES.{{ . }} is neither a number nor a percentage. For the default, s
 {{- end }}
 
 {{- define "muster-etcd.findings.network" -}}
-{{- $tls := .Values.tls }}
-{{- if and (eq $tls.mode "Disabled") (or $tls.issuerRef $tls.secretNames) }}
-REFUSED: VALUES.tls.issuerRef and tls.secretNames have no effect in plain text, so set VALUES.tls.mode={{ ternary "Secrets" "CertManager" (empty $tls.issuerRef) }}
-{{- end }}
-{{- $needed := dict "Disabled" list "CertManager" (list "issuerRef.name") "Secrets" (list "secretNames.server" "secretNames.peer" "secretNames.agent") }}
-{{- range get $needed $tls.mode }}
-{{- if not (include "muster-etcd.valueAt" (list $ (print "tls." .))) }}
-REFUSED: VALUES.tls.mode is {{ $tls.mode }}, so set VALUES.tls.{{ . }}=NAME
-{{- end }}
-{{- end }}
 {{- if and (ne .Values.service.type "ClusterIP") (not (regexMatch "^[0-9]*$" (include "muster-etcd.valueAt" (list . "service.nodePorts.client")))) }}
 WARNING: VALUES.service.nodePorts.client is not a number, so Kubernetes chooses the port.
 {{- end }}

@@ -182,7 +182,7 @@ REFUSED: Every client that reaches etcd would have full access. If the cluster e
   {{ include "muster-etcd.offerValues" . }}
   Otherwise choose one of these. For a cluster that exists, choose what it has now, or its clients are locked out:
   {{ include "muster-etcd.offerPassword" . }}
-  --set VALUES.tls.mode=CertManager    # client certificates, from cert-manager
+  --set {{ include "muster-etcd.tlsSettings" . }}    # client certificates (docs/guides/etcd-chart.md#use-tls)
   --set VALUES.auth.rbac.create=false    # no authentication
 {{- else if .Values.adoptVolumes }}
 WARNING: VALUES.adoptVolumes keeps the data's root password, which Bitnami's chart sets by default, but auth.rbac has none. See docs/guides/migration-from-helm.md.

@@ -105,6 +105,37 @@ func TestAdviceForClientCertificatesKeepsThem(t *testing.T) {
 	contains(t, refusals, "use etcd.tls.mode")
 }
 
+func TestWhoeverBringsCertificatesIsLedToTheirCA(t *testing.T) {
+	for _, auth := range []string{
+		"client: {secureTransport: true, enableAuthentication: true, existingSecret: own, certFilename: a.pem}",
+		"peer: {secureTransport: true, useAutoTLS: true}, client: {secureTransport: true, existingSecret: own}",
+		"tls: {enabled: true, existingSecret: own}",
+	} {
+		refusals, manifest := afterOneRound(t, parse(t, "auth: {"+auth+"}"))
+		contains(t, volumesOf(t, manifest), `"name":"shop-etcd-server"`)
+		// The parent may mount that Secret, and read those files.
+		if strings.Contains(manifest, "cert-manager.io") || len(captures(`(CertManager|(client|tls)\.existingSecret=|Filename=)`, refusals)) > 0 {
+			t.Errorf("%s: %s", auth, refusals)
+		}
+	}
+}
+
+func TestAParentsCertificateMustBeFromTheCAOfTheRelease(t *testing.T) {
+	const values = "{auth: {client: {existingSecret: own}}, tls: {mode: CertManager}}"
+	kept := accepted(t, parse(t, values), "--set", advised(t, values, "To keep your certificates"))
+	contains(t, volumesOf(t, kept), `"name":"shop-etcd-server"`)
+	settings := advised(t, values, "To give the parent")
+	issued := parseObjects(t, accepted(t, parse(t, values), "--set", settings))["Certificate ns/shop-etcd-client-issued"]
+	contains(t, settings, "existingSecret="+get(issued, "spec.secretName").(string))
+}
+
+func TestTheNamesOfCertificateFilesPassWithoutTLS(t *testing.T) {
+	for _, group := range []string{"client", "peer"} {
+		values := "auth: {rbac: {create: false}, " + group + ": {certFilename: tls.crt, certKeyFilename: tls.key, caFilename: ca.crt}}"
+		equal(t, group, captures("WARNING: (.*)", accepted(t, parse(t, values))), []string(nil))
+	}
+}
+
 func TestAnAdoptionWithoutAPasswordGetsAWarning(t *testing.T) {
 	contains(t, accepted(t, tree{"adoptVolumes": true}), "WARNING: etcd.adoptVolumes keeps the data's root password")
 }

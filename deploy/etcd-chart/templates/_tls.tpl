@@ -1,0 +1,39 @@
+{{/*
+The templates in this file find the TLS settings that would not work, or would lock clients out.
+*/}}
+
+{{/*
+The settings that turn TLS on. Whoever has certificates needs their CA, which the chart's own would replace.
+*/}}
+{{- define "muster-etcd.tlsSettings" -}}
+{{- $secrets := list }}
+{{- range list "client" "peer" "tls" }}{{ $secrets = append $secrets (include "muster-etcd.valueAt" (list $ (printf "auth.%s.existingSecret" .))) }}{{ end }}
+{{- if and (compact $secrets) (not .Values.tls.issuerRef) }}{{ include "muster-etcd.secretsSettings" . }}{{ else }}VALUES.tls.mode=CertManager{{ end }}
+{{- end }}
+
+{{- define "muster-etcd.secretsSettings" -}}
+VALUES.tls.mode=Secrets
+{{- range list "server" "peer" "agent" }}
+{{- if not (include "muster-etcd.valueAt" (list $ (print "tls.secretNames." .))) }},VALUES.tls.secretNames.{{ . }}={{ include "muster-etcd.name" $ }}-{{ . }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- define "muster-etcd.findings.tls" -}}
+{{- $tls := .Values.tls }}
+{{- $name := include "muster-etcd.name" . }}
+{{- if and (eq $tls.mode "Disabled") (or $tls.issuerRef $tls.secretNames) }}
+REFUSED: VALUES.tls.issuerRef and tls.secretNames have no effect in plain text, so set VALUES.tls.mode={{ ternary "Secrets" "CertManager" (empty $tls.issuerRef) }}
+{{- end }}
+{{- $needed := dict "Disabled" list "CertManager" (list "issuerRef.name") "Secrets" (list "secretNames.server" "secretNames.peer" "secretNames.agent") }}
+{{- range get $needed $tls.mode }}
+{{- if not (include "muster-etcd.valueAt" (list $ (print "tls." .))) }}
+REFUSED: VALUES.tls.mode is {{ $tls.mode }}, so set VALUES.tls.{{ . }}=NAME
+{{- end }}
+{{- end }}
+{{- $client := tpl (include "muster-etcd.valueAt" (list . "auth.client.existingSecret")) . }}
+{{- if and $tls.ownCA $client (ne $client (print $name "-client-issued")) }}
+REFUSED: VALUES.auth.client.existingSecret has a certificate that etcd would reject, because this release has its own CA. Choose one of these:
+  To keep your certificates, issue etcd's from the same CA (docs/guides/etcd-chart.md#bring-your-certificates), and add `--set {{ include "muster-etcd.secretsSettings" . }}`
+  To give the parent a certificate of the release's CA, add `--set VALUES.auth.client.existingSecret={{ $name }}-client-issued,VALUES.auth.client.certFilename=tls.crt,VALUES.auth.client.certKeyFilename=tls.key,VALUES.auth.client.caFilename=ca.crt`
+{{- end }}
+{{- end }}
