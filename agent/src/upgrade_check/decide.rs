@@ -34,9 +34,9 @@ pub(super) fn decide(names: &Names, found: &Found, change: &Change) -> Result<()
 }
 
 fn check(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
-    // This comes first, so that it is known before the other chart's StatefulSet is deleted.
-    if found.lockout == Some(Lockout::LosesSecret) {
-        return Err(Lockout::LosesSecret.refusal(names));
+    // These come first: one must be known before the other chart's StatefulSet is deleted, and the other needs no cluster.
+    if let Some(lockout @ (Lockout::LosesSecret | Lockout::LostCa)) = found.lockout {
+        return Err(lockout.refusal(names));
     }
     found
         .check_settings(names, change)

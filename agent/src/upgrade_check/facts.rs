@@ -66,7 +66,7 @@ pub(super) struct Found {
     pub(super) replaces_unready: bool,
 }
 
-/// Why the new pods could not log in to etcd.
+/// Why the new pods, or their clients, could not log in to etcd.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Lockout {
     /// They would lack the password in another chart's Secret.
@@ -75,6 +75,8 @@ pub(super) enum Lockout {
     NoPassword,
     /// etcd rejects their password, and the previous one too.
     Rejected,
+    /// Their certificates are left from an earlier release, whose CA is gone.
+    LostCa,
 }
 
 /// The StatefulSet.

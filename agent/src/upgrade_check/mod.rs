@@ -3,10 +3,11 @@
 //! Without the operator, Kubernetes replaces the pods. It starts with the highest one even while another is down, and ignores the
 //! PodDisruptionBudget. From 1.37 on, it first deletes all that are not ready.
 //!
-//! `read` and `password` gather the facts, and the pure `decide` judges them. If a release is to cure an
+//! `read`, `password` and `own_ca` gather the facts, and the pure `decide` judges them. If a release is to cure an
 //! outage, `restart` deletes the pods that would keep it from taking effect. `own_secret` decides whether Helm keeps
 //! the Secret of an earlier revision, and `event` records a refusal.
 
+use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -16,7 +17,7 @@ use muster_api::Names;
 use muster_api::reasons::cure::{Installer, Site, Step};
 
 use self::decide::{decide, pods_to_restart};
-use self::facts::{Change, Found};
+use self::facts::{Change, Found, Lockout};
 use self::password::Credentials;
 use self::refusal::Kind;
 use crate::kubernetes::{ApiClock, connect};
@@ -25,6 +26,7 @@ use crate::net::request_counts::RequestCounts;
 mod decide;
 mod event;
 mod facts;
+mod own_ca;
 mod own_secret;
 mod password;
 mod read;
@@ -60,7 +62,11 @@ pub(crate) struct UpgradeCheck {
 impl UpgradeCheck {
     async fn read(&self, client: &Client, names: &Names) -> anyhow::Result<Found> {
         let found = read::cluster(client, names).await?;
-        let lockout = self.credentials.lockout(client, names, &found, &self.change).await?;
+        let lockout = if own_ca::is_lost(Path::new(own_ca::FOLDER), &found, &self.change) {
+            Some(Lockout::LostCa)
+        } else {
+            self.credentials.lockout(client, names, &found, &self.change).await?
+        };
         // A login can take seconds, and the quorum must be judged as it is now.
         let found = if found.risks_login(&self.change) {
             read::cluster(client, names).await?

@@ -63,6 +63,13 @@ impl Lockout {
                  etcd-root-password-previous), or set auth.rbac.previousRootPassword beside rootPassword. If you have \
                  just edited the Secret of the running pods, wait 2 min instead",
             ),
+            Self::LostCa => Impossible
+                .because(format!(
+                    "an earlier release has left certificates, but the Secret {names}-root-ca with their CA does not exist, so their \
+                     renewal would lock all clients out. To keep the clients' certificates valid, bring that Secret back, or name \
+                     their issuer in tls.issuerRef"
+                ))
+                .with(Some(Cure::NewCa)),
         }
     }
 }

@@ -151,6 +151,8 @@ pub enum Cure {
     DeleteAllPods(u32),
     /// The same for members whose data may not outlive their pods.
     RestartInPlace,
+    /// Have all certificates issued again, before the chart creates a new CA.
+    NewCa,
 }
 
 /// What the seats' PVCs need in order to match a new template.
@@ -219,6 +221,8 @@ pub enum Step {
     DeleteBirthRecord,
     /// Keep Helm and Argo CD from deleting the Secret with the cluster's name.
     KeepSecret,
+    /// Delete the Secrets that cert-manager has issued.
+    DeleteCertificates,
     /// Delete these pods.
     DeletePods(Vec<u32>),
     /// Delete these PVCs.
@@ -295,6 +299,7 @@ impl Cure {
             Self::DeleteAllPods(_) => "a rolling restart would stall, so restart all members together, which keeps the data on their PVCs".into(),
             Self::RestartInPlace => "do not delete the pods, which loses data that is not on PVCs, but restart etcd in each of them \
                 (docs/guides/etcd-chart-recovery.md#if-the-ca-has-changed)".into(),
+            Self::NewCa => "start with a new CA, whose certificate the clients must load".into(),
         }
     }
 
@@ -340,6 +345,7 @@ impl Cure {
             }
             .steps(),
             Self::RenewTokens => vec![Step::Restart],
+            Self::NewCa => vec![Step::DeleteCertificates, Step::Apply],
             Self::DeleteAllPods(replicas) => vec![Step::DeletePods((0..*replicas).collect())],
             Self::MakeRoom(size) => vec![installer.choose(Step::Scale(*size), Step::Apply, Step::Apply)],
             _ => Vec::new(),
@@ -411,6 +417,10 @@ impl Step {
                 "annotate secret {name} --overwrite helm.sh/resource-policy=keep argocd.argoproj.io/sync-options=Prune=false \
                  argocd.argoproj.io/compare-options=IgnoreExtraneous"
             ),
+            Self::DeleteCertificates => {
+                let secrets = ["server", "peer", "agent", "client"].map(|holder| format!("{name}-{holder}-issued"));
+                format!("delete secret {} --ignore-not-found", secrets.join(" "))
+            }
             Self::DeletePods(seats) => format!("delete pod {} --ignore-not-found", list("", seats)),
             Self::DeletePvcs(seats) => format!("delete pvc {}", list("data-", seats)),
             Self::ExpandPvcs(seats, size) => {

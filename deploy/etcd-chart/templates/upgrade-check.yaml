@@ -17,6 +17,17 @@ The check has its own account, because the release may not have the agents' yet.
 {{- /* The check gets its token as the agents do. */}}
 {{- $volumes := $credentials.volumes }}
 {{- $mounts := $credentials.volumeMounts }}
+{{- /* The check only asks which of the CA's Secret and those of its certificates exist, so it gets no key. */}}
+{{- with .Values.tls.ownCA }}
+{{- $secrets := dict "ca" . }}
+{{- range $holder, $certificate := (include "muster-etcd.objects" $ | fromJson).certificates }}{{ $_ := set $secrets $holder $certificate.spec.secretName }}{{ end }}
+{{- $sources := list }}
+{{- range $path, $secret := $secrets }}
+{{- $sources = append $sources (dict "secret" (dict "name" $secret "optional" true "items" (list (dict "key" "tls.crt" "path" $path)))) }}
+{{- end }}
+{{- $volumes = append $volumes (dict "name" "issued" "projected" (dict "sources" $sources)) }}
+{{- $mounts = append $mounts (dict "name" "issued" "mountPath" "/etc/muster/issued" "readOnly" true) }}
+{{- end }}
 {{- $generated := (include "muster-etcd.objects" . | fromJson).pod.spec }}
 {{- range $generated.volumes }}{{ if eq .name "token" }}{{ $volumes = append $volumes . }}{{ end }}{{ end }}
 {{- range (first $generated.initContainers).volumeMounts }}{{ if eq .name "token" }}{{ $mounts = append $mounts . }}{{ end }}{{ end }}

@@ -2,6 +2,7 @@
 
 mod catch_up;
 mod checks;
+mod own_ca;
 mod services;
 mod snapshots;
 mod suggestions;
@@ -60,6 +61,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> 
         found = services::examine(kubernetes, &look).await;
     } else {
         found.extend(snapshots::examine(kubernetes, &look).await?);
+        found.extend(own_ca::examine(kubernetes, &look).await?);
     }
     found.extend(examine(&Examined {
         detail: &look.detail,

@@ -6,6 +6,7 @@ mod assigned_user_ids;
 mod busy_node;
 mod chart_certificates;
 mod chart_lasting_ca;
+mod chart_leftovers;
 mod chart_own_certificates;
 mod connection_flood;
 mod corrections;
@@ -67,6 +68,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     etcd_chart::SCENARIOS,
     chart_certificates::SCENARIOS,
     chart_lasting_ca::SCENARIOS,
+    chart_leftovers::SCENARIOS,
     chart_own_certificates::SCENARIOS,
     network_policy::SCENARIOS,
     plugin::SCENARIOS,

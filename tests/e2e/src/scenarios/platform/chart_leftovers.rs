@@ -1,0 +1,164 @@
+//! What a release of the etcd chart with its own CA leaves behind, and new installs over that.
+
+use anyhow::{Context as _, Result, ensure};
+use muster_api::Reason;
+use serde_json::json;
+use tokio::net::TcpStream;
+
+use super::chart_certificates::{CERTIFICATES, MOUNT_SECONDS, renew};
+use super::shell::{CHART_GUIDE, Shell, code};
+use crate::cluster::Cluster;
+use crate::ctx::Ctx;
+use crate::false_alarms;
+use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::tls;
+use crate::wait::{secs, until};
+
+/// The scenario `cert-manager` deletes the Certificate CRD, so these run alone.
+#[rustfmt::skip]
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(Hard, "chart-clean-up", "the guide's command deletes all that a release leaves; an install over certificates without their CA is refused, and both cures work", with_helm_4).alone().needs(&[Tool::Helm, Tool::CertManager]).within(600),
+    scenario!(Hard, "chart-clean-up-helm3", "the same with Helm 3", with_helm_3).alone().needs(&[Tool::Helm3, Tool::CertManager]).within(600),
+    scenario!(Hard, "chart-lost-ca", "without lookup, the check refuses that install; doctor warns of a cluster in that state, and the guide's steps cure it", lost_ca).alone().needs(&[Tool::Helm, Tool::CertManager]).within(600),
+];
+
+const VALUES: &str = "etcd deploy/etcd-chart --set tls.mode=CertManager,replicaCount=1";
+const UNINSTALL: &str = "helm uninstall etcd && kubectl wait pods --selector etcd.etcd.io/cluster=etcd --for delete --timeout 2m";
+const DELETE_CA: &str = "kubectl delete certificate/etcd-root-ca secret/etcd-root-ca";
+
+/// A release with one member.
+struct Release<'a> {
+    shell: Shell<'a>,
+    cluster: Cluster<'a>,
+}
+
+impl<'a> Release<'a> {
+    /// Installs it, and writes to it.
+    async fn create(cx: &'a Ctx, helm: &str) -> Result<Self> {
+        cx.world.bed.call(&["cert-manager", "up"]).await?;
+        let release = Self {
+            shell: Shell::new(cx, &[cx.path_from("helm.sh", &[helm]).await?]).await?,
+            cluster: cx.cluster("etcd").with_clients("etcd-client-issued"),
+        };
+        release.install().await?;
+        release.cluster.put_data("before").await?;
+        Ok(release)
+    }
+
+    async fn install(&self) -> Result<()> {
+        self.shell.run(&format!("helm install {VALUES} --wait")).await?;
+        self.cluster.converged(1, secs(30)).await.map(drop)
+    }
+
+    /// Reads the data on a new connection, with the files that a client has loaded.
+    async fn read_as(&self, client: &tls::Files) -> Result<()> {
+        let stream = TcpStream::connect(self.cluster.address(0).await?).await?;
+        let key = json!({ "key": k8s_openapi::ByteString(b"data/before/0".into()) });
+        let found = tls::post(stream, client, "localhost", "/v3/kv/range", None, &key).await?;
+        ensure!(found["count"] == "1", "{found}");
+        Ok(())
+    }
+
+    /// Has the kubelet mount the present Secrets now, in place of at its next periodic sync.
+    async fn remount(&self) -> Result<()> {
+        let touch = "kubectl annotate pod etcd-0 --overwrite touched=$RANDOM";
+        self.shell.run_quietly(touch).await.map(drop)
+    }
+
+    /// Forces the renewal that is due on day 60. A client that loads its new certificate must still read the data.
+    async fn survives_renewal(&self) -> Result<()> {
+        let cx = self.cluster.cx;
+        renew(cx, &CERTIFICATES).await?;
+        self.remount().await?;
+        self.read_as(&tls::secret(cx, "etcd-client-issued").await?).await?;
+        Plugin::new(cx)?.tell("doctor etcd").await.map(drop)
+    }
+}
+
+async fn with_helm_4(cx: &Ctx) -> Result<()> {
+    clean_up(cx, "4").await
+}
+
+async fn with_helm_3(cx: &Ctx) -> Result<()> {
+    clean_up(cx, "3").await
+}
+
+async fn clean_up(cx: &Ctx, helm: &str) -> Result<()> {
+    let release = Release::create(cx, helm).await?;
+    let (shell, client) = (&release.shell, tls::secret(cx, "etcd-client-issued").await?);
+    shell.run(UNINSTALL).await?;
+    let save = "kubectl get secret etcd-root-ca -o json | jq '.metadata |= {name, labels, annotations}' >ca.json";
+    shell.run(&format!("{save} && {DELETE_CA}")).await?;
+    let refusal = shell.refusal(&format!("helm install {VALUES}")).await?;
+    shell.run("kubectl create -f ca.json").await?;
+    release.install().await?;
+    release.survives_renewal().await?;
+    release.read_as(&client).await?;
+
+    shell.run(&format!("{UNINSTALL} && {DELETE_CA}")).await?;
+    Plugin::new(cx)?.follow(&format!("{refusal:#}"), "delete secret").await?;
+    release.install().await?;
+    release.survives_renewal().await?;
+
+    cx.step("a test and a refused upgrade leave objects too");
+    let client = tls::secret(cx, "etcd-client-issued").await?;
+    shell.run("helm test etcd").await?;
+    let refused = "helm upgrade etcd deploy/etcd-chart --reset-then-reuse-values --set replicaCount=0,auth.rbac.rootPassword=a";
+    shell.refusal(refused).await?;
+    shell.run(UNINSTALL).await?;
+    shell.run(&code(cx, CHART_GUIDE, "secret/NAME")?.replace("NAME", "etcd")).await?;
+    until("nothing to be left", secs(30), async || {
+        let kinds = "all,pvc,configmaps,secrets,serviceaccounts,roles,rolebindings,certificates,issuers";
+        let left = cx.kubectl.run_line(&format!("get {kinds} -o name")).await?;
+        ensure!(!left.contains("etcd"), "{left}");
+        Ok(())
+    })
+    .await?;
+    cx.watch.given_up("etcd");
+    release.install().await?;
+    release.cluster.put_data("before").await?;
+    let mut stranger = tls::secret(cx, "etcd-client-issued").await?;
+    stranger.extend(client.into_iter().filter(|(file, _)| file != "ca.crt"));
+    ensure!(release.read_as(&stranger).await.is_err(), "the deleted cluster's client gets in");
+    release.survives_renewal().await
+}
+
+async fn lost_ca(cx: &Ctx) -> Result<()> {
+    let release = Release::create(cx, "4").await?;
+    let (shell, plugin) = (&release.shell, Plugin::new(cx)?);
+    shell.run(&format!("{UNINSTALL} && {DELETE_CA}")).await?;
+    let render = format!("helm template {VALUES} --namespace {}", cx.namespace);
+    shell.run(&format!("{render} --no-hooks >release.yaml")).await?;
+    let check = format!("{render} --show-only templates/upgrade-check.yaml | kubectl create -f -");
+    shell.run(&check).await?;
+    let log = until("the check's verdict", secs(60), async || {
+        let log = cx.kubectl.run_line("logs job/etcd-check").await?;
+        ensure!(log.contains("Refused") || log.contains("can take"), "{log}");
+        Ok(log)
+    })
+    .await?;
+    cx.note(&log);
+
+    cx.step("the release is applied all the same");
+    shell.run("kubectl apply --server-side --force-conflicts -f release.yaml").await?;
+    release.cluster.converged(1, secs(90)).await?;
+    shell.run("kubectl wait certificate/etcd-root-ca --for condition=Ready").await?;
+    let doctor = plugin.run("doctor etcd").await?;
+    let found = String::from_utf8_lossy(&doctor.stdout);
+    ensure!(doctor.status.code() == Some(4) && found.contains("etcd-root-ca"), "{doctor:?}");
+    ensure!(log.contains("delete secret etcd-server-issued"), "{log}");
+    cx.note(found);
+
+    cx.causes(Reason::CertificateUnusable);
+    renew(cx, &CERTIFICATES).await?;
+    release.remount().await?;
+    let note = until("the Event", secs(MOUNT_SECONDS), async || {
+        let notes = false_alarms::recorded(cx, Reason::CertificateUnusable).await?;
+        notes.into_iter().find(|note| note.contains("delete pod")).context("there is none")
+    })
+    .await?;
+    plugin.follow(&note, "delete pod").await?;
+    release.cluster.converged(1, secs(120)).await?;
+    release.survives_renewal().await
+}
