@@ -174,6 +174,7 @@ impl BirthStore {
                     [earlier, &record.abandoned.into_iter().collect::<Vec<_>>(), &[*last]].concat()
                 }
                 (true, true) => [record.predecessors.clone(), vec![before]].concat(),
+                (true, false) if record.phase == Founding::Unclaimed => vec![before],
                 _ if adopts => vec![before],
                 _ => return Err(BirthFailure::Changed("the recovery request was withdrawn")),
             };

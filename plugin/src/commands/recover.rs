@@ -309,10 +309,17 @@ async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, bef
     let mut ignored = 0;
     loop {
         let record = record(kubernetes, look).await?;
+        // A record that named no cluster gets the old one, without predecessors, if the quorum returns.
+        let is_successor = |cluster_id| Some(cluster_id) != before && !record.predecessors.is_empty();
         match &record.phase {
-            Founding::Formed(formed) if Some(formed.cluster_id) != before => return Ok(formed.cluster_id),
+            Founding::Formed(formed) if is_successor(formed.cluster_id) => return Ok(formed.cluster_id),
             Founding::Formed(_) if record.recover.as_ref() != Some(&chosen.outage) => {
                 bail!("{name} regained its quorum, so the recovery was cancelled")
+            }
+            Founding::Unclaimed if record.recover.is_none() => {
+                bail!(
+                    "the request was removed from the birth record, as an operator before 0.7.1 does. Upgrade it, and try again"
+                )
             }
             _ => {}
         }

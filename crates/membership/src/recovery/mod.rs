@@ -208,7 +208,9 @@ fn is_ordered(observed: &Observed, birth: &Birth, own: ClusterId) -> bool {
     let names_it = birth.recover.is_some() && birth.recover == observed.outage;
     // Another seat claimed or bootstrapped a successor, which an administrator has since abandoned.
     let is_back = birth.is_abandoned() && birth.predecessors.last() == Some(&own);
-    names_it && (birth.cluster == Some(own) || is_back)
+    // The record was lost and created again. Only a leader's agent would correct it, and there is no leader.
+    let names_none = birth.phase == BirthPhase::Unclaimed;
+    names_it && (birth.cluster == Some(own) || is_back || names_none)
 }
 
 /// Whether the birth record names this volume as the holder of its claim.

@@ -30,6 +30,13 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .needs(&[Tool::Helm]),
     scenario!(
         Hard,
+        "one-volume-left",
+        "one of three volumes is left, and no birth record: after a new installation, the advised recovery brings its data back",
+        one_left
+    ),
+    scenario!(Hard, "chart-one-volume-left", "the same with the etcd chart", one_left_in_chart).needs(&[Tool::Helm]),
+    scenario!(
+        Hard,
         "swapped-volumes",
         "the volumes return in other seats, in three orders: the advised swaps bring back the same members",
         swapped
@@ -222,6 +229,43 @@ async fn return_after_empty_start(installation: &Installation<'_>) -> Result<()>
         keys[0].is_string() && keys[0] == keys[1],
         "the token keys are of {keys:?}"
     );
+    cluster.check_data("before").await
+}
+
+async fn one_left(cx: &Ctx) -> Result<()> {
+    recover_without_record(&Installation::by_operator(cx)?).await
+}
+
+async fn one_left_in_chart(cx: &Ctx) -> Result<()> {
+    recover_without_record(&Installation::by_chart(cx).await?).await
+}
+
+async fn recover_without_record(installation: &Installation<'_>) -> Result<()> {
+    let Installation { cluster, plugin, .. } = installation;
+    let (cx, name) = (cluster.cx, cluster.name());
+    installation.create().await?;
+    // A member applies a write only after it has heard of the commit.
+    cluster.check_data("before").await?;
+    installation.uninstall().await?;
+    installation.lose("configmap").await?;
+    cx.kubectl.run_line(&format!("delete pvc data-{name}-0 data-{name}-1")).await?;
+    cx.watch.given_up(name);
+    installation.install().await?;
+    if cluster
+        .object()
+        .await?
+        .is_some_and(|object| object["spec"]["tls"].is_null())
+    {
+        installation.doctor_says("set spec.tls to {mode: Auto}", 30).await?;
+        set_tls(cluster, &json!({ "mode": "Auto" })).await?;
+    }
+    let said = installation.doctor_says("kubectl muster recover", 90).await?;
+    cx.note(&said);
+    let advice = said.lines().find(|line| line.contains("kubectl muster recover"));
+    cx.watch.recovered(name);
+    plugin.follow(advice.context("no command")?, "recover").await?;
+    cluster.converged(3, secs(120)).await?;
+    installation.is_healthy().await?;
     cluster.check_data("before").await
 }
 
