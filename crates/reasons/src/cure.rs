@@ -153,6 +153,8 @@ pub enum Cure {
     RestartInPlace,
     /// Have all certificates issued again, before the chart creates a new CA.
     NewCa,
+    /// Run the pods with the TLS setting that the data was written with.
+    FormerTls,
 }
 
 /// What the seats' PVCs need in order to match a new template.
@@ -300,6 +302,12 @@ impl Cure {
             Self::RestartInPlace => "do not delete the pods, which loses data that is not on PVCs, but restart etcd in each of them \
                 (docs/guides/etcd-chart-recovery.md#if-the-ca-has-changed)".into(),
             Self::NewCa => "start with a new CA, whose certificate the clients must load".into(),
+            Self::FormerTls => installer.choose(
+                "make sure that spec.storage.whenDeleted is Retain, delete the EtcdCluster and its birth record, and create it again \
+                 with its former spec.tls",
+                "uninstall the release, which keeps the data on the PVCs, and install it again with its former tls values",
+                "delete the StatefulSet, which keeps the data on the PVCs, and apply the former manifest",
+            ).into(),
         }
     }
 

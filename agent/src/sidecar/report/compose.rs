@@ -21,7 +21,8 @@ pub(super) struct Details {
     pub(super) installer: Installer,
     pub(super) finding: Option<Finding>,
     pub(super) certificate_problem: Option<String>,
-    pub(super) peer_certificate_problem: Option<String>,
+    /// What about TLS keeps the member from its peers.
+    pub(super) peer_tls_problem: Option<String>,
     pub(super) password_problem: Option<PasswordProblem>,
     /// How much of the database a learner has received.
     pub(super) transfer: Option<String>,
@@ -34,9 +35,9 @@ pub(super) struct Details {
 /// says more than the decision, and the decision.
 pub(super) fn compose(decided: Explanation, details: &Details, me: &Me) -> Explanation {
     let disk_hangs = details.finding == Some(Finding::DiskStalled);
-    // A member that has restarted with a new CA cannot join the others, and neither the network nor a recovery is the cure.
+    // A member that has restarted with a new CA, or without TLS, cannot join the others, and neither the network nor a recovery is the cure.
     let of_peer = if decided.reason == Some(Reason::NoQuorum) {
-        details.peer_certificate_problem.as_ref()
+        details.peer_tls_problem.as_ref()
     } else {
         None
     };
@@ -158,7 +159,7 @@ mod tests {
     #[test]
     fn another_seats_certificate_explains_only_a_missing_leader() {
         let details = Details {
-            peer_certificate_problem: Some("a new CA".into()),
+            peer_tls_problem: Some("a new CA".into()),
             ..Details::default()
         };
         let message = |reason| composed(reason, "decided", &details).message;

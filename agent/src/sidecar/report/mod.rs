@@ -8,6 +8,7 @@ mod state;
 #[cfg(test)]
 mod tests;
 mod transfer;
+mod transport;
 mod warnings;
 
 use std::path::Path;
@@ -170,11 +171,15 @@ impl Reporter {
         maintenance: &Maintenance,
         now: Time,
     ) -> Explanation {
+        let installer = self.ctx.workload.settings().installer;
+        let own_transport = self.ctx.config.certificates.transport();
+        let list = member.observed.local_list.as_ref();
+        let mismatch = list.and_then(|list| transport::mismatch(own_transport, list, self.ctx.seat, installer));
         let details = Details {
-            installer: self.ctx.workload.settings().installer,
+            installer,
             finding,
             certificate_problem: maintenance.certificate_problem(),
-            peer_certificate_problem: member.peer_certificate_problem.clone(),
+            peer_tls_problem: mismatch.or_else(|| member.peer_certificate_problem.clone()),
             password_problem: maintenance.password_problem(),
             transfer: self
                 .transfer

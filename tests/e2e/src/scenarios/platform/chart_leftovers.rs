@@ -5,7 +5,7 @@ use muster_api::Reason;
 use serde_json::json;
 use tokio::net::TcpStream;
 
-use super::chart_certificates::{CERTIFICATES, MOUNT_SECONDS, renew};
+use super::chart_certificates::{CERTIFICATES, MOUNT_SECONDS, install, renew};
 use super::shell::{CHART_GUIDE, Shell, code};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
@@ -21,10 +21,12 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-clean-up", "the guide's command deletes all that a release leaves; an install over certificates without their CA is refused, and both cures work", with_helm_4).alone().needs(&[Tool::Helm, Tool::CertManager]).within(600),
     scenario!(Hard, "chart-clean-up-helm3", "the same with Helm 3", with_helm_3).alone().needs(&[Tool::Helm3, Tool::CertManager]).within(600),
     scenario!(Hard, "chart-lost-ca", "without lookup, the check refuses that install; doctor warns of a cluster in that state, and the guide's steps cure it", lost_ca).alone().needs(&[Tool::Helm, Tool::CertManager]).within(600),
+    scenario!(Hard, "chart-tls-forgotten", "an install without TLS over volumes that had it names TLS, and no recovery", tls_forgotten).alone().needs(&[Tool::Helm, Tool::CertManager]),
 ];
 
 const VALUES: &str = "etcd deploy/etcd-chart --set tls.mode=CertManager,replicaCount=1";
-const UNINSTALL: &str = "helm uninstall etcd && kubectl wait pods --selector etcd.etcd.io/cluster=etcd --for delete --timeout 2m";
+const UNINSTALL: &str =
+    "helm uninstall etcd && kubectl wait pods --selector etcd.etcd.io/cluster=etcd --for delete --timeout 2m";
 const DELETE_CA: &str = "kubectl delete certificate/etcd-root-ca secret/etcd-root-ca";
 
 /// A release with one member.
@@ -97,17 +99,22 @@ async fn clean_up(cx: &Ctx, helm: &str) -> Result<()> {
     release.read_as(&client).await?;
 
     shell.run(&format!("{UNINSTALL} && {DELETE_CA}")).await?;
-    Plugin::new(cx)?.follow(&format!("{refusal:#}"), "delete secret").await?;
+    Plugin::new(cx)?
+        .follow(&format!("{refusal:#}"), "delete secret")
+        .await?;
     release.install().await?;
     release.survives_renewal().await?;
 
     cx.step("a test and a refused upgrade leave objects too");
     let client = tls::secret(cx, "etcd-client-issued").await?;
     shell.run("helm test etcd").await?;
-    let refused = "helm upgrade etcd deploy/etcd-chart --reset-then-reuse-values --set replicaCount=0,auth.rbac.rootPassword=a";
+    let refused =
+        "helm upgrade etcd deploy/etcd-chart --reset-then-reuse-values --set replicaCount=0,auth.rbac.rootPassword=a";
     shell.refusal(refused).await?;
     shell.run(UNINSTALL).await?;
-    shell.run(&code(cx, CHART_GUIDE, "secret/NAME")?.replace("NAME", "etcd")).await?;
+    shell
+        .run(&code(cx, CHART_GUIDE, "secret/NAME")?.replace("NAME", "etcd"))
+        .await?;
     until("nothing to be left", secs(30), async || {
         let kinds = "all,pvc,configmaps,secrets,serviceaccounts,roles,rolebindings,certificates,issuers";
         let left = cx.kubectl.run_line(&format!("get {kinds} -o name")).await?;
@@ -120,7 +127,10 @@ async fn clean_up(cx: &Ctx, helm: &str) -> Result<()> {
     release.cluster.put_data("before").await?;
     let mut stranger = tls::secret(cx, "etcd-client-issued").await?;
     stranger.extend(client.into_iter().filter(|(file, _)| file != "ca.crt"));
-    ensure!(release.read_as(&stranger).await.is_err(), "the deleted cluster's client gets in");
+    ensure!(
+        release.read_as(&stranger).await.is_err(),
+        "the deleted cluster's client gets in"
+    );
     release.survives_renewal().await
 }
 
@@ -141,12 +151,19 @@ async fn lost_ca(cx: &Ctx) -> Result<()> {
     cx.note(&log);
 
     cx.step("the release is applied all the same");
-    shell.run("kubectl apply --server-side --force-conflicts -f release.yaml").await?;
+    shell
+        .run("kubectl apply --server-side --force-conflicts -f release.yaml")
+        .await?;
     release.cluster.converged(1, secs(90)).await?;
-    shell.run("kubectl wait certificate/etcd-root-ca --for condition=Ready").await?;
+    shell
+        .run("kubectl wait certificate/etcd-root-ca --for condition=Ready")
+        .await?;
     let doctor = plugin.run("doctor etcd").await?;
     let found = String::from_utf8_lossy(&doctor.stdout);
-    ensure!(doctor.status.code() == Some(4) && found.contains("etcd-root-ca"), "{doctor:?}");
+    ensure!(
+        doctor.status.code() == Some(4) && found.contains("etcd-root-ca"),
+        "{doctor:?}"
+    );
     ensure!(log.contains("delete secret etcd-server-issued"), "{log}");
     cx.note(found);
 
@@ -155,10 +172,40 @@ async fn lost_ca(cx: &Ctx) -> Result<()> {
     release.remount().await?;
     let note = until("the Event", secs(MOUNT_SECONDS), async || {
         let notes = false_alarms::recorded(cx, Reason::CertificateUnusable).await?;
-        notes.into_iter().find(|note| note.contains("delete pod")).context("there is none")
+        notes
+            .into_iter()
+            .find(|note| note.contains("delete pod"))
+            .context("there is none")
     })
     .await?;
     plugin.follow(&note, "delete pod").await?;
     release.cluster.converged(1, secs(120)).await?;
     release.survives_renewal().await
+}
+
+async fn tls_forgotten(cx: &Ctx) -> Result<()> {
+    cx.world.bed.call(&["cert-manager", "up"]).await?;
+    let (cluster, before) = install(cx, "replicaCount=3").await?;
+    let (shell, plugin) = (
+        Shell::new(cx, &[cx.path_from("helm.sh", &[]).await?]).await?,
+        Plugin::new(cx)?,
+    );
+    shell.run(UNINSTALL).await?;
+    cx.causes(Reason::CertificateUnusable);
+    shell
+        .run("helm install etcd deploy/etcd-chart --set auth.rbac.create=false")
+        .await?;
+    let why = until("why to name TLS", secs(60), async || {
+        let why = plugin.tell("why etcd").await?;
+        ensure!(why.contains("last ran with TLS") && !why.contains("recover"), "{why}");
+        Ok(why)
+    })
+    .await?;
+    cx.note(why);
+    shell.run(UNINSTALL).await?;
+    shell
+        .run("helm install etcd deploy/etcd-chart --set tls.mode=CertManager --wait")
+        .await?;
+    ensure!(cluster.converged(3, secs(30)).await? == before, "other members serve");
+    cluster.check_data("before").await
 }

@@ -1,6 +1,7 @@
 //! Retained or restored volumes return to a cluster, and the commands that Muster prints bring it back.
 
 use anyhow::{Context as _, Result, ensure};
+use muster_api::Reason;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
@@ -11,6 +12,7 @@ use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::delete;
+use crate::scenarios::shared::tls::set_tls;
 use crate::scenarios::shared::volumes::folder_of;
 use crate::wait::{holds, secs, until};
 
@@ -34,7 +36,19 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "one of three volumes is left, and no birth record: after a new installation, the advised recovery brings its data back",
         one_left
     ),
-    scenario!(Hard, "chart-one-volume-left", "the same with the etcd chart", one_left_in_chart).needs(&[Tool::Helm]),
+    scenario!(
+        Hard,
+        "chart-one-volume-left",
+        "the same with the etcd chart",
+        one_left_in_chart
+    )
+    .needs(&[Tool::Helm]),
+    scenario!(
+        Hard,
+        "tls-forgotten",
+        "an EtcdCluster without TLS is created over volumes that had it, and no birth record: the status names TLS, and its cure works",
+        tls_forgotten
+    ),
     scenario!(
         Hard,
         "swapped-volumes",
@@ -248,7 +262,9 @@ async fn recover_without_record(installation: &Installation<'_>) -> Result<()> {
     cluster.check_data("before").await?;
     installation.uninstall().await?;
     installation.lose("configmap").await?;
-    cx.kubectl.run_line(&format!("delete pvc data-{name}-0 data-{name}-1")).await?;
+    cx.kubectl
+        .run_line(&format!("delete pvc data-{name}-0 data-{name}-1"))
+        .await?;
     cx.watch.given_up(name);
     installation.install().await?;
     if cluster
@@ -266,6 +282,33 @@ async fn recover_without_record(installation: &Installation<'_>) -> Result<()> {
     plugin.follow(advice.context("no command")?, "recover").await?;
     cluster.converged(3, secs(120)).await?;
     installation.is_healthy().await?;
+    cluster.check_data("before").await
+}
+
+async fn tls_forgotten(cx: &Ctx) -> Result<()> {
+    let mut installation = Installation::by_operator(cx)?;
+    installation.cluster = installation.cluster.with_tls();
+    let (cluster, (before, _)) = (installation.cluster, installation.create().await?);
+    installation.uninstall().await?;
+    installation.lose("configmap").await?;
+    cx.causes(Reason::CertificateUnusable);
+    cluster.without_tls().apply(3).await?;
+    let why = until("why to name TLS", secs(90), async || {
+        let why = installation.plugin.tell("why demo").await?;
+        ensure!(
+            why.contains("last ran with TLS") && !why.contains("muster recover"),
+            "{why}"
+        );
+        Ok(why)
+    })
+    .await?;
+    cx.note(why);
+    installation.uninstall().await?;
+    installation.lose("configmap").await?;
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["tls"] = json!({ "mode": "Auto" });
+    cx.kubectl.apply(&manifest).await?;
+    ensure!(cluster.converged(3, secs(180)).await? == before, "other members serve");
     cluster.check_data("before").await
 }
 
