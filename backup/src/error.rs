@@ -14,6 +14,19 @@ pub(crate) struct BackupError {
     pub(crate) rejected: bool,
     /// The object is in an offline tier of the store.
     pub(crate) offline: bool,
+    /// What the program lacks, if the stored data may be intact.
+    pub(crate) lacks: Option<Lack>,
+    /// The keys of the snapshots that were found to be unusable.
+    pub(crate) unusable: Vec<String>,
+}
+
+/// Something besides the stored data that a restore needs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lack {
+    /// The right age identity, which other snapshots need too.
+    Identity,
+    /// A scratch directory with space, which a snapshot does not need.
+    Scratch,
 }
 
 impl From<Refusal> for BackupError {
@@ -29,6 +42,8 @@ impl BackupError {
             message: message.into(),
             rejected: false,
             offline: false,
+            lacks: None,
+            unusable: Vec::new(),
         }
     }
 
@@ -42,6 +57,21 @@ impl BackupError {
         Self {
             message: message(&self.message),
             ..self
+        }
+    }
+
+    /// Whether an earlier snapshot may still be restored.
+    pub(crate) fn spares_other_snapshots(&self) -> bool {
+        let of_content = [
+            Reason::ArchiveCorrupt,
+            Reason::BackupMissing,
+            Reason::BackupUnreadable,
+            Reason::TargetUnreachable,
+        ];
+        match self.lacks {
+            Some(Lack::Identity) => false,
+            Some(Lack::Scratch) => true,
+            None => of_content.contains(&self.reason),
         }
     }
 

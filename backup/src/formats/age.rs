@@ -15,7 +15,7 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
 use super::age_x25519::Identity;
-use crate::error::BackupError;
+use crate::error::{BackupError, Lack};
 
 /// The name of the program.
 pub(crate) const PROGRAM: &str = "age";
@@ -181,7 +181,10 @@ impl Age {
 
     async fn failure(self, status: &std::process::ExitStatus) -> BackupError {
         let error_text = self.error_text.await.unwrap_or_default();
-        BackupError::new(self.reason, format!("age failed ({status}): {error_text}"))
+        let mut error = BackupError::new(self.reason, format!("age failed ({status}): {error_text}"));
+        // age exits with 1 for every failure. Only those of a key have this word, which is also in the name of the keys' file.
+        error.lacks = error_text.contains("identity").then_some(Lack::Identity);
+        error
     }
 }
 
@@ -232,11 +235,12 @@ pub(crate) fn identity(settings: Option<&Path>) -> Result<PathBuf, BackupError> 
         .map(|folder| folder.join(AGE_IDENTITY))
         .filter(|file| file.exists());
     identity.ok_or_else(|| {
-            BackupError::setting(format!(
-                "the backup is encrypted: put the age private key as `{AGE_IDENTITY}` into the Secret that store.secretName or a \
-                 rollback's --secret names, or into the directory of muster-backup --settings"
-            ))
-        })
+        BackupError::setting(format!(
+            "the backup is encrypted: add the age private key as `{AGE_IDENTITY}` to a temporary copy of the store's Secret \
+             (docs/guides/backup-stores.md#decrypt-a-backup), and name that in bootstrap.restore.store.secretName or a \
+             rollback's --secret. For muster-backup, put it into the directory of --settings"
+        ))
+    })
 }
 
 /// The program beside this one, as in the image, or the one that the shell would find.

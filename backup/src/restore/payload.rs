@@ -6,6 +6,7 @@ use hyper::body::Bytes;
 use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use crate::error::BackupError;
+use crate::restore::fallback;
 use crate::restore::rebuild::{Destination, Rebuild, Rebuilt, Route, Wanted};
 use crate::restore::source::ChosenSnapshot;
 use crate::store::SnapshotStore;
@@ -23,7 +24,10 @@ impl Payload {
     /// The target cannot be reached, or the snapshot cannot be built.
     pub(crate) async fn until(rebuild: &Rebuild<'_>, wanted: &Wanted<'_>) -> Result<Self, BackupError> {
         let built = match Route::find(rebuild.store, rebuild.settings, wanted, rebuild.patience).await {
-            Ok((route, Destination::Point(point))) => rebuild.until(route, point, wanted).await,
+            Ok((mut route, Destination::Point(point))) => {
+                let built = rebuild.until(&mut route, point, wanted).await;
+                built.map_err(|error| route.with_dropped(error))
+            }
             Ok((_, Destination::Snapshot(saved))) => return Self::of(rebuild, ChosenSnapshot::Own(saved)).await,
             Err(error) => Err(error),
         };
@@ -72,11 +76,16 @@ impl Payload {
         &self,
         store: &SnapshotStore,
         settings: Option<&Path>,
-        sink: impl AsyncFnMut(Bytes) -> Result<(), BackupError>,
+        mut sink: impl AsyncFnMut(Bytes) -> Result<(), BackupError>,
     ) -> Result<(), BackupError> {
-        match self {
-            Self::Stored(snapshot) => snapshot.pass_on(store, settings, sink).await,
-            Self::Rebuilt(snapshot) => snapshot.pass_on(sink).await,
+        let snapshot = match self {
+            Self::Stored(snapshot) => snapshot,
+            Self::Rebuilt(snapshot) => return snapshot.pass_on(sink).await,
+        };
+        // The sink stays open until the error is complete, or the failure of its connection would be reported instead.
+        match (snapshot.pass_on(store, settings, &mut sink).await, snapshot) {
+            (Err(error), ChosenSnapshot::Own(saved)) => Err(fallback::offer_earlier(store, saved, error).await),
+            (passed, _) => passed,
         }
     }
 }

@@ -78,9 +78,6 @@ async fn unpack(
 }
 
 fn damaged(snapshot: &SavedSnapshot, why: &str) -> BackupError {
-    let message = format!(
-        "snapshot {} is corrupt in the store: {why}. Use another snapshot",
-        snapshot.key
-    );
+    let message = format!("snapshot {} is corrupt in the store: {why}", snapshot.key);
     BackupError::new(Reason::BackupUnreadable, message)
 }

@@ -17,6 +17,8 @@ mod encryption;
 #[cfg(test)]
 mod etcd;
 #[cfg(test)]
+mod fallback;
+#[cfg(test)]
 mod foreign;
 #[cfg(test)]
 mod full_volume;

@@ -165,7 +165,7 @@ impl EncodedSegment {
             let explain = |error: BackupError| match error.reason {
                 // The keys or the program are missing.
                 Reason::InvalidBackup => error,
-                reason => BackupError::new(reason, format!("cannot decrypt segment {name}: {error}")),
+                _ => error.reworded(|cause| format!("cannot decrypt segment {name}: {cause}")),
             };
             let plain = keys.decrypt(&payload, |error| name.corrupt(error)).await;
             payload = plain.map_err(explain)?.into();

@@ -66,7 +66,7 @@ impl Rebuild<'_> {
     /// The point cannot be reached, or the store, the scratch directory or the cluster with the users fails.
     pub(crate) async fn until(
         &self,
-        mut route: Route<'_>,
+        route: &mut Route<'_>,
         point: RestorePoint,
         wanted: &Wanted<'_>,
     ) -> Result<Rebuilt, BackupError> {
@@ -93,7 +93,7 @@ impl Rebuild<'_> {
                 continue;
             }
             let is_base = replay.revision() == point.revision;
-            let Some(replay) = apply::segments(&mut route, names, replay, point.revision, self.scratch).await? else {
+            let Some(replay) = apply::segments(route, names, replay, point.revision, self.scratch).await? else {
                 continue;
             };
             let source = SnapshotSource {

@@ -18,6 +18,7 @@ use crate::cli::PointArguments;
 use crate::error::BackupError;
 use crate::formats::age::Keys;
 use crate::formats::segment::{Segment, SegmentName, TimelineId};
+use crate::restore::fallback;
 use crate::store::{SegmentReader, SnapshotStore};
 
 /// An archiver writes at least every 5 minutes. One that has been silent for longer than this is not waited for.
@@ -26,14 +27,6 @@ const SILENCE: SignedDuration = SignedDuration::from_mins(6);
 const SKEW: SignedDuration = SignedDuration::from_secs(5);
 /// The longest wait for a revision. Unlike a time, it may never come.
 const FOR_REVISION: Duration = Duration::from_secs(30);
-
-/// Failures that a retry cures, or whose message has its own advice.
-const NO_SNAPSHOT_HELPS: [Reason; 4] = [
-    Reason::StoreSilent,
-    Reason::StoreRefused,
-    Reason::BackupAmbiguous,
-    Reason::BackupTooNew,
-];
 
 /// The target that the command line requests.
 pub(crate) struct Wanted<'a> {
@@ -71,24 +64,7 @@ impl<'a> Wanted<'a> {
 
     /// Adds to an error the key of the snapshot that can be restored instead, with fewer writes.
     pub(crate) async fn offer_snapshot(&self, store: &SnapshotStore, error: BackupError) -> BackupError {
-        if NO_SNAPSHOT_HELPS.contains(&error.reason) {
-            return error;
-        }
-        let Ok(mut catalog) = store.snapshot_catalog(self.cluster).await else {
-            return error;
-        };
-        // A snapshot that the error names is the one that has failed.
-        let cause = error.to_string();
-        catalog.snapshots.retain(|snapshot| !cause.contains(&snapshot.key));
-        let Some(SavedSnapshot { key, taken_at, .. }) = self.last_snapshot(&catalog) else {
-            return error;
-        };
-        error.reworded(|cause| {
-            format!(
-                "{cause}. To give up the writes after {taken_at}, restore the key {key} instead of latestOf (--key; in the etcd \
-                 chart, snapshotFilename)"
-            )
-        })
+        fallback::offer(store, self.cluster, error, |catalog| self.last_snapshot(catalog)).await
     }
 
     /// The last snapshot before the target, if it is certain which history is meant. The operator names the end by its revision.
@@ -141,7 +117,7 @@ impl<'a> Wanted<'a> {
             }
             _ => return error,
         };
-        BackupError::new(error.reason, format!("{error}. {hint}"))
+        error.reworded(|cause| format!("{cause}. {hint}"))
     }
 }
 
@@ -153,6 +129,8 @@ pub(crate) struct Route<'a> {
     history: History,
     /// The last damage that was found.
     damage: Option<BackupError>,
+    /// The keys of the bases that this restore cannot use.
+    dropped: Vec<String>,
 }
 
 impl<'a> Route<'a> {
@@ -183,6 +161,7 @@ impl<'a> Route<'a> {
                 cluster: wanted.cluster,
                 history: store.history(wanted.cluster).await?,
                 damage: None,
+                dropped: Vec::new(),
             };
             let is_due = wanted.is_due(&route.history, Timestamp::now());
             let error = match route.point(wanted).await {
@@ -201,7 +180,7 @@ impl<'a> Route<'a> {
                 } else {
                     String::new()
                 };
-                return Err(BackupError::new(error.reason, format!("{error}{others}")));
+                return Err(error.reworded(|cause| format!("{cause}{others}")));
             };
             tracing::info!("waiting for the archiver to store {}", wanted.target.describe());
             tokio::time::sleep(pause).await;
@@ -285,10 +264,16 @@ impl<'a> Route<'a> {
 
     /// Names the damage as the cause for which a target cannot be reached.
     fn blame(&self, error: BackupError) -> BackupError {
-        match &self.damage {
-            Some(damage) => BackupError::new(damage.reason, format!("{error}. The cause: {damage}")),
+        match self.damage.clone() {
+            Some(damage) => damage.reworded(|cause| format!("{error}. The cause: {cause}")),
             None => error,
         }
+    }
+
+    /// Records in an error which bases were found to be unusable.
+    pub(crate) fn with_dropped(self, mut error: BackupError) -> BackupError {
+        error.unusable = self.dropped;
+        error
     }
 
     pub(super) fn reader(&self, names: Vec<SegmentName>) -> SegmentReader<'a> {
@@ -312,13 +297,12 @@ impl<'a> Route<'a> {
                 self.damage = Some(error);
                 Ok(None)
             }
-            Err(error) if error.reason == Reason::BackupUnreadable => Err(BackupError::new(
-                error.reason,
+            Err(error) if error.reason == Reason::BackupUnreadable => Err(error.reworded(|cause| {
                 format!(
-                    "{error}. This is timeline {}; if a schedule with other age recipients wrote another, name that one",
+                    "{cause}. This is timeline {}; if a schedule with other age recipients wrote another, name that one",
                     name.timeline
-                ),
-            )),
+                )
+            })),
             read => read.map(Some),
         }
     }
@@ -327,6 +311,7 @@ impl<'a> Route<'a> {
     pub(super) fn drop_base(&mut self, key: &str, damage: BackupError) {
         tracing::warn!("trying another snapshot: {damage}");
         self.history.snapshots.retain(|snapshot| snapshot.key != key);
+        self.dropped.push(key.to_owned());
         self.damage = Some(damage);
     }
 

@@ -7,7 +7,7 @@ use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-use crate::error::BackupError;
+use crate::error::{BackupError, Lack};
 
 /// Bytes that are written at a time.
 const WRITE: usize = 1 << 20;
@@ -59,12 +59,14 @@ impl Unnamed {
 }
 
 pub(super) fn unusable(folder: &Path, why: &dyn Display) -> BackupError {
-    BackupError::setting(format!(
+    let mut error = BackupError::setting(format!(
         "cannot use the scratch directory {}: {why}. It must hold the base snapshot, up to twice the keys and values written \
          since, and for a rollback the current database. Free some space; for a Job, that is on its node. On the command line, \
          --scratch chooses another directory",
         folder.display()
-    ))
+    ));
+    error.lacks = Some(Lack::Scratch);
+    error
 }
 
 #[cfg(test)]

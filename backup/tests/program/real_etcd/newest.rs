@@ -6,6 +6,8 @@ use muster_api::protocol::backup_result::BackupResult;
 use super::archiving::store;
 use super::bench::Bench;
 use super::sample::Sample;
+use crate::encryption::key;
+use crate::fallback::offered;
 use crate::seat::Seat;
 use crate::world::CLUSTER;
 
@@ -45,6 +47,26 @@ async fn latest_of_gives_the_end_or_stops_and_names_the_snapshot() {
         let failure = bench.world.failure(&[&restore[..], &newest, more].concat()).await;
         assert_eq!(failure.reason, Reason::TargetUnreachable.name());
         assert!(failure.message.contains(&format!("the key {key}")), "{failure:?}");
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs etcd: make archive"]
+async fn no_snapshot_is_offered_for_a_missing_or_wrong_identity() {
+    let bench = Bench::start(1, 1, true).await;
+    let archiver = bench.archiver();
+    store(&bench, &archiver, "saved").await;
+    bench.save().await;
+    store(&bench, &archiver, "later").await;
+    let file = bench.world.path("end.db");
+    let fetch = ["fetch", "--latest-of", CLUSTER, file.to_str().unwrap()];
+
+    bench.world.set("age-identity", &key().0);
+    let wrong = bench.world.run(&fetch).await.unwrap_err();
+    std::fs::remove_file(bench.world.path("settings/age-identity")).unwrap();
+    let missing = bench.world.run(&fetch).await.unwrap_err();
+    for said in [wrong, missing] {
+        assert!(said.contains("identity") && offered(&said).is_none(), "{said}");
     }
 }
 

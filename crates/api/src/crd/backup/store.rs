@@ -28,12 +28,10 @@ pub struct BackupStore {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub claim_name: Option<String>,
-    /// Name of a Secret in the same namespace with the store's credentials. Name each
-    /// key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
-    /// AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
-    /// The optional key ca.crt holds an additional CA certificate for the store, and
-    /// age-identity holds the private keys for decryption. Default: none, for use with
-    /// workload identity.
+    /// Name of a Secret in the same namespace with the store's credentials, each named
+    /// after the provider's environment variable, such as AWS_ACCESS_KEY_ID. The optional
+    /// key ca.crt holds an additional CA certificate for the store. A restore's temporary
+    /// copy has the private keys in age-identity. Default: none, for workload identity.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub secret_name: Option<String>,
