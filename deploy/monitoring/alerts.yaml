@@ -463,7 +463,7 @@ groups:
       summary: etcd members have inconsistent data.
       description: >-
         Members of {{ $labels.namespace }}/{{ $labels.cluster }} have inconsistent data. Reads may be wrong, and with the
-        CORRUPT alarm etcd rejects all clients. Find the members to replace with: kubectl muster why {{ $labels.cluster }}
+        CORRUPT alarm etcd rejects all clients. Find the members with: kubectl muster why {{ $labels.cluster }}
         --namespace {{ $labels.namespace }}
       failure_mode: Members have inconsistent data
       runbook: docs/troubleshooting/failure-modes.md#members-have-inconsistent-data

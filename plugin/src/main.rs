@@ -28,6 +28,7 @@ mod output;
 mod pod;
 mod postponed_compaction;
 mod release;
+mod repairs;
 mod text;
 mod view;
 

@@ -279,8 +279,13 @@ impl Archived {
     /// True for a complete copy of a member's data: the member was removed, etcd could not open the data, it differed from the
     /// majority's, or a new cluster replaced the old one. Other archives are leftovers of a start.
     fn is_copy(&self) -> bool {
-        let whole = ["-removed", "-corrupt", "-differs", "-recovered", "-superseded"];
-        whole.iter().any(|reason| self.name.ends_with(reason)) || self.is_rolled_back()
+        let whole = ["-removed", "-recovered", "-superseded"];
+        whole.iter().any(|reason| self.name.ends_with(reason)) || self.is_of_repair() || self.is_rolled_back()
+    }
+
+    /// True if the member was replaced because of this data.
+    pub(super) fn is_of_repair(&self) -> bool {
+        self.name.ends_with("-corrupt") || self.name.ends_with("-differs")
     }
 
     fn is_rolled_back(&self) -> bool {

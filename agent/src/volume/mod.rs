@@ -29,6 +29,7 @@ mod layout;
 pub(crate) mod lock;
 pub(crate) mod probe;
 pub(crate) mod root_user;
+pub(crate) mod repair;
 mod snapshot;
 pub(crate) mod staged;
 #[cfg(test)]

@@ -26,7 +26,8 @@ fn kubectl(me: &Me) -> String {
 pub(crate) fn start_over(me: &Me, cluster: ClusterId, restore: Option<&str>) -> String {
     let aim = match restore {
         Some(snapshot) => format!("to restore from {snapshot}"),
-        None => "to start over with an empty store".to_owned(),
+        None => "to restore a backup, see docs/troubleshooting/disaster-recovery.md first; to start over with an empty store instead"
+            .to_owned(),
     };
     format!(
         "{aim}: {} patch configmap {}-birth --type merge -p '{{\"data\":{{\"abandoned\":\"{cluster}\"}}}}'",

@@ -23,6 +23,7 @@ use crate::kubectl::Kubectl;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::{ClusterLook, look, look_until};
 use crate::output::{print, tell};
+use crate::repairs;
 use crate::view::detail::ClusterDetail;
 use crate::view::seat::SeatLine;
 
@@ -122,13 +123,7 @@ async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Pl
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<()> {
     let name = &arguments.name;
     if !arguments.yes {
-        let Plan { seat, claim, .. } = plan(kubernetes, arguments).await?;
-        print(&format!(
-            "This deletes pod {seat} and PVC {claim}, with any data on it, in namespace {}.\n\
-             {seat} then rejoins as a new member and replicates the data from the others.\n",
-            kubernetes.namespace
-        ))?;
-        confirm().await?;
+        ask_first(kubernetes, arguments).await?;
     }
     // After the confirmation: another member may have failed while the prompt was open.
     let Plan {
@@ -139,6 +134,9 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         mut permits,
         ..
     } = plan(kubernetes, arguments).await?;
+    if arguments.yes {
+        warn_of_only_copy(kubernetes, &look, &seat).await;
+    }
     if let Some(set) = &outdated {
         let renewed = async {
             claim_template::renew(kubernetes, &look, set).await?;
@@ -185,6 +183,32 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         "{seat} will rejoin as a new member with an empty volume.\nFollow the progress with {}.\n",
         kubernetes.kubectl.muster(&format!("status {name} --watch"))
     ))
+}
+
+/// Says what would be deleted, and waits for the confirmation.
+async fn ask_first(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<()> {
+    let Plan { seat, claim, look, .. } = plan(kubernetes, arguments).await?;
+    print(&format!(
+        "This deletes pod {seat} and PVC {claim}, with any data on it, including data that was set aside, in namespace {}.\n\
+             {seat} then rejoins as a new member and replicates the data from the others.\n",
+        kubernetes.namespace
+    ))?;
+    warn_of_only_copy(kubernetes, &look, &seat).await;
+    confirm().await
+}
+
+/// Says so if the seat's volume has data that the other members lack.
+async fn warn_of_only_copy(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str) {
+    let differs = look.detail.seats.iter().any(|line| line.name == seat && line.differs);
+    let what = match repairs::of_pod(kubernetes, seat).await {
+        Some(repair) => repairs::describe(seat, &repair),
+        None if differs => format!("The data of {seat} differs from the other members'."),
+        None => return,
+    };
+    tell(&format!(
+        "Warning: {what} The replacement deletes the only copy of that data. To read it first, see {}",
+        repairs::GUIDE
+    ));
 }
 
 /// The voters besides `seat` that do not serve.

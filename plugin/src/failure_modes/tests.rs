@@ -130,10 +130,13 @@ fn each_failure_mode_is_complete_and_has_its_own_link() {
 }
 
 #[test]
-fn the_advice_for_corrupt_data_keeps_its_condition() {
+fn the_advice_for_corrupt_data_is_the_command_that_checks_the_quorum() {
     // Replacing the volumes of two corrupt members out of three would lose the cluster.
     let corrupt = about(Reason::CorruptData).unwrap();
-    assert!(corrupt.action.contains("quorum"), "{corrupt:?}");
+    assert!(
+        corrupt.action.contains("muster replace") && !corrupt.action.contains("delete pvc"),
+        "{corrupt:?}"
+    );
 }
 
 #[test]

@@ -63,7 +63,7 @@ pub(crate) struct Maintenance {
     hash_check: HashCheck,
     pub(crate) data_check: DataCheck,
     /// The local revision, while etcd's own check has raised `CORRUPT` for this member.
-    alarmed_at: Option<i64>,
+    pub(crate) alarmed_at: Option<i64>,
     reach: Reach,
     slow_disk: SlowDisk,
     wal_upgrade: WalUpgrade,

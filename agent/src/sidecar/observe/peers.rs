@@ -389,6 +389,7 @@ mod tests {
             disk: None,
             room: None,
             restarted_seconds_ago: None,
+            repair: None,
             awaits_turn: false,
             adoptable_revision: None,
             highest_revision: None,

@@ -40,6 +40,7 @@ use crate::kubernetes::events::SeatEvent;
 use crate::kubernetes::events::log::EventLog;
 use crate::kubernetes::{EventWriter, LeaderView, Publisher};
 use crate::process::runtime::send_change;
+use crate::volume::repair::last_repair;
 
 /// The facts that all reports share.
 struct Facts<'a> {
@@ -316,6 +317,7 @@ impl Reporter {
             disk: Some(facts.maintenance.disk_report()),
             restarted_seconds_ago: (self.sickness.borrow().restarted_at).map(|at| self.ctx.now().since(at).as_secs()),
             room: facts.maintenance.space.room().cloned(),
+            repair: last_repair(&self.ctx.config.volume),
         }
     }
 

@@ -18,12 +18,11 @@ pub(super) fn of_seat(
 ) -> Vec<SeatEvent> {
     let me = &observed.me;
     let mut events = Vec::new();
-    if maintenance.data_differs_at().is_some() {
-        let alarm = || format!("etcd's CORRUPT alarm names this member; {}", advice::replace(me));
-        events.push(members_differ(
-            me.seat,
-            other_data::describe(observed).unwrap_or_else(alarm),
-        ));
+    let alarm = maintenance
+        .alarmed_at
+        .map(|_| format!("etcd's CORRUPT alarm names this member; {}", advice::replace(me)));
+    if let Some(why) = other_data::describe(observed).or(alarm) {
+        events.push(members_differ(me.seat, why));
     }
     if state.reason == Some(Reason::CertificateUnusable) {
         events.push(certificate_unusable(me.seat, &state.why));

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use k8s_openapi::jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -154,6 +155,18 @@ pub struct StatusReport {
     /// Seconds since the agent last restarted etcd because it could not serve.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restarted_seconds_ago: Option<u64>,
+    /// The last repair of the member, for as long as the data from before it is on the volume.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repair: Option<RepairReport>,
+}
+
+/// The data that a member has set aside because it was corrupt, or differed from the majority's.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RepairReport {
+    /// The directory on the volume, such as `archive/1-differs`.
+    pub directory: String,
+    /// When the data was set aside, unless the directory's `why.txt` is lost.
+    pub at: Option<Timestamp>,
 }
 
 /// The order for a defragmentation before which a member lets its clients go.
@@ -365,6 +378,7 @@ mod tests {
                 message: String::new(),
             }),
             restarted_seconds_ago: None,
+            repair: None,
             awaits_turn: true,
             room: Some(RoomReport::default()),
             adoptable_revision: None,

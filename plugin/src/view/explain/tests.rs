@@ -52,7 +52,7 @@ fn a_refused_seat_comes_first_and_once_with_its_name_in_the_advice() {
     ]);
     golden("why-refused", &shown);
     assert!(
-        shown.starts_with("db-2: Refused, WrongCluster") && shown.contains("pvc/data-db-2 pod/db-2 -n apps"),
+        shown.starts_with("db-2: Refused, WrongCluster") && shown.contains("replace db db-2 -n apps"),
         "{shown}"
     );
 }
@@ -98,7 +98,7 @@ fn a_pod_that_cannot_be_scheduled_comes_before_its_silent_agent() {
 fn advice_names_no_volume_to_delete_if_several_seats_are_refused() {
     let refused = |seat| wait(seat, "Refused", "WrongCluster", "the volume may be a copy");
     let shown = text(&[refused("db-0"), refused("db-1")]);
-    assert!(shown.contains("pvc/data-<pod>"), "{shown}");
+    assert!(shown.contains("replace db <pod>"), "{shown}");
 }
 
 #[test]

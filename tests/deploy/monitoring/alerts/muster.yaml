@@ -214,7 +214,7 @@ tests:
         summary: etcd members have inconsistent data.
         description: >-
           Members of shop/torn have inconsistent data. Reads may be wrong, and with the CORRUPT alarm etcd rejects all clients.
-          Find the members to replace with: kubectl muster why torn --namespace shop
+          Find the members with: kubectl muster why torn --namespace shop
         failure_mode: Members have inconsistent data
         runbook: docs/troubleshooting/failure-modes.md#members-have-inconsistent-data
 

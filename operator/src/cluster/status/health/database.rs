@@ -4,10 +4,14 @@ use muster_api::Reason;
 use muster_api::crd::compaction::has_default_compaction;
 use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_api::crd::status::{Quorum, Role, SeatStatus};
+use muster_api::values::version::Version;
 
 use super::HealthInput;
 use super::trouble::Trouble;
 use crate::cluster::plan::rollback;
+
+/// The first release whose agents set other data aside.
+const FIRST_REPAIRING_AGENT: Version = Version::new(0, 7, 0);
 
 impl HealthInput<'_> {
     /// The entries of the members that serve. A `CORRUPT` alarm makes every pod unready, so if none is ready, these are the
@@ -135,7 +139,10 @@ impl HealthInput<'_> {
         let step = if rollback::progress(self.status).is_some() {
             "The rollback replaces the data of all members.".to_owned()
         } else if let Some(seat) = self.repairing_seat() {
-            return Some(format!("Member data is inconsistent. {}: {}", seat.name, seat.why));
+            if seat.reason != Reason::Serving.name() {
+                return Some(format!("Member data is inconsistent. {}: {}", seat.name, seat.why));
+            }
+            "The agents set that data aside, or report why they cannot.".to_owned()
         } else if !can_spare && down.is_empty() {
             "It can be replaced once the joining members vote.".to_owned()
         } else if !can_spare {
@@ -156,14 +163,15 @@ impl HealthInput<'_> {
         ))
     }
 
-    /// The first seat whose agent deals with its member's other data by itself. Its message says what is left to do, if anything.
-    /// The finding can outlast the step that sets the data aside, and a replacement would then delete that data.
+    /// A seat whose agent deals with its member's other data by itself. Its message says what is left to do, if anything. The
+    /// finding can precede that message and outlast it, and a replacement would then delete the data that is set aside.
     fn repairing_seat(&self) -> Option<&SeatStatus> {
         if self.cluster.spec.sick_member_policy == Some(SickMemberPolicy::Report) || self.is_raised("CORRUPT") {
             return None;
         }
-        self.current_seats()
-            .find(|seat| seat.differs_at.is_some() && seat.reason != Reason::Serving.name())
+        let differing = || self.current_seats().filter(|seat| seat.differs_at.is_some());
+        let explained = differing().find(|seat| seat.reason != Reason::Serving.name());
+        explained.or_else(|| differing().find(|seat| !seat.agent_predates(FIRST_REPAIRING_AGENT)))
     }
 
     /// What the leader's agent says about the database.

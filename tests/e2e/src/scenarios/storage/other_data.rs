@@ -306,6 +306,8 @@ async fn healed(cluster: &Cluster<'_>, copies: &Copies<'_>, before: &Settled, od
         let script = format!(r#"grep -q '{ODD}' "$1/archive/1-differs/data/member/snap/db""#);
         copies.on_volume(*seat, &script).await?;
     }
+    let events = cx.kubectl.run_line("get events -o jsonpath={.items[*].message}").await?;
+    ensure!(!events.contains("muster replace"), "an Event advises a replacement: {events}");
     Ok(after)
 }
 

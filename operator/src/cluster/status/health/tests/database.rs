@@ -39,12 +39,26 @@ fn no_replacement_is_advised_for_a_member_that_replaces_itself() {
 }
 
 #[test]
+fn a_finding_without_its_message_gets_no_replacement_either() {
+    let mut case = at_rest(3);
+    case.status.seats[1].differs_at = Some(9);
+    case.status.seats[1].reason = Reason::Serving.name().into();
+    let health = case.assess();
+    let message = &health.finding(DEGRADED).unwrap().message;
+    assert!(
+        message.contains("db-1 differs") && !message.contains("eplace"),
+        "{message}"
+    );
+}
+
+#[test]
 fn members_with_other_data_are_named_or_nobody_knows_who_is_right() {
     let said = |seats: &[usize]| {
         let mut case = at_rest(3);
         for seat in seats {
             case.status.seats[*seat].differs_at = Some(9);
             case.status.seats[*seat].reason = Reason::Serving.name().into();
+            case.status.seats[*seat].agent_version = Some("0.6.0".into());
         }
         let health = case.assess();
         assert_eq!(health.cause, Some(Reason::MembersDiffer));
