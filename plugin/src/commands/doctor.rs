@@ -3,6 +3,7 @@
 mod catch_up;
 mod checks;
 mod own_ca;
+mod repairs;
 mod services;
 mod snapshots;
 mod suggestions;
@@ -70,6 +71,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DoctorArguments) -> 
         kubectl: &look.kubectl,
         now: Timestamp::now(),
     }));
+    found.extend(repairs::examine(kubernetes, &look).await);
     if let Some(data) = for_programs(arguments.output, &found)? {
         print(&data)?;
     } else if has_operator {

@@ -55,6 +55,11 @@ impl Collector for VolumeUsage {
                 "Total size of the archives on the volume",
                 found.archived,
             ),
+            (
+                "repair_timestamp_seconds",
+                "Time at which corrupt or differing data was set aside; 0 if the volume has none",
+                found.repaired_at,
+            ),
         ];
         for (name, help, value) in metrics {
             let gauge = ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX));
@@ -90,6 +95,7 @@ mod tests {
         let text = text(root.path().to_owned());
         assert!(text.contains("\nmuster_agent_archives 2\n"), "{text}");
         assert!(text.contains("\nmuster_agent_archives_size_bytes 720\n"), "{text}");
+        assert!(text.contains("\nmuster_agent_repair_timestamp_seconds 0\n"), "{text}");
         let value = |name: &str| -> u64 {
             let line = text.lines().find_map(|line| line.strip_prefix(name));
             line.unwrap().trim().parse().unwrap()
@@ -99,6 +105,19 @@ mod tests {
             value("muster_agent_volume_size_bytes "),
         );
         assert!(free > 0 && free <= size, "{text}");
+    }
+
+    #[test]
+    fn a_repair_has_the_time_of_its_archive() {
+        let root = tempfile::tempdir().unwrap();
+        let folder = root.path().join("archive/1-differs");
+        std::fs::create_dir_all(&folder).unwrap();
+        std::fs::write(folder.join("why.txt"), "1970-01-02T00:00:00Z: data of member 1").unwrap();
+        let text = text(root.path().to_owned());
+        assert!(
+            text.contains("\nmuster_agent_repair_timestamp_seconds 86400\n"),
+            "{text}"
+        );
     }
 
     #[test]

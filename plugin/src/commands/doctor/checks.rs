@@ -70,7 +70,7 @@ impl Diagnosis {
         }
     }
 
-    fn warning(sentence: impl Into<String>, advice: impl Into<String>) -> Self {
+    pub(super) fn warning(sentence: impl Into<String>, advice: impl Into<String>) -> Self {
         Self {
             severity: Severity::Warning,
             ..Self::problem(sentence, advice)

@@ -218,6 +218,31 @@ tests:
         failure_mode: Members have inconsistent data
         runbook: docs/troubleshooting/failure-modes.md#members-have-inconsistent-data
 
+# The clock starts at 0, which is also the value without a repair, so the series begin after a day.
+- name: a repair, which is reported for a day
+  interval: 5m
+  input_series:
+  - series: muster_agent_repair_timestamp_seconds{job="muster-agent", namespace="shop", cluster="db", pod="db-0"}
+    values: _x288 0 0 87000x300
+  - series: muster_agent_repair_timestamp_seconds{job="muster-agent", namespace="shop", cluster="db", pod="db-1"}
+    values: _x288 0x302
+  alert_rule_test:
+  - alertname: MusterMemberRepaired
+    eval_time: 24h5m
+  - alertname: MusterMemberRepaired
+    eval_time: 24h10m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, cluster: db, pod: db-0}
+      exp_annotations:
+        summary: An etcd member has set its data aside.
+        description: >-
+          shop/db-0 had corrupt or differing data, and has set it aside to rejoin as a new member. Writes that only it had are gone
+          from the cluster. For details, run: kubectl muster doctor db --namespace shop
+        failure_mode: A member has repaired itself
+        runbook: docs/troubleshooting/failure-modes.md#a-member-has-repaired-itself
+  - alertname: MusterMemberRepaired
+    eval_time: 48h15m
+
 - name: backups that fail for an hour, counted for each cluster and across reasons
   interval: 1m
   input_series:

@@ -191,11 +191,14 @@ async fn in_chart(cx: &Ctx) -> Result<()> {
     let copies = restore_uneven(cluster, &[0], &[1, 2], NO_OPS_WITH_LOGINS).await?;
     reading(&cluster, start_and_heal(&cluster, &copies, &before, &[0])).await?;
     let plugin = Plugin::new(cx)?;
-    until("doctor to find nothing", secs(30), async || {
-        plugin.tell("doctor etcd").await
+    until("doctor to find only the old data", secs(30), async || {
+        let doctor = plugin.run("doctor etcd").await?;
+        let found = String::from_utf8_lossy(&doctor.stdout);
+        ensure!(doctor.status.code() == Some(3), "{doctor:?}");
+        ensure!(found.matches("Warning").count() == 1 && found.contains("archive/1-differs"), "{found}");
+        Ok(())
     })
-    .await?;
-    Ok(())
+    .await
 }
 
 async fn reported_in_chart(cx: &Ctx) -> Result<()> {
