@@ -45,15 +45,6 @@ pub(crate) struct Archiving {
     pub(crate) discarded_corrupt: bool,
 }
 
-/// The outcome of [`Volume::prune`].
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Pruned {
-    /// The names of the deleted archives, oldest first.
-    pub(crate) deleted: Vec<String>,
-    /// The names of the kept archives, oldest first.
-    pub(crate) kept: Vec<String>,
-}
-
 /// A disk is nearly full if its free space is below both thresholds. 5% of a large disk is still plenty, and pruning
 /// may delete the only copy of a member's data.
 #[derive(Debug, Clone, Copy)]
@@ -62,6 +53,13 @@ pub(crate) struct MinFree {
     pub(crate) percent: u8,
     pub(crate) bytes: u64,
 }
+
+/// The free space below which even the newest archive is deleted. With 1 GiB, etcd can still write its next WAL files
+/// (64 MB each) and snapshots, and the database can grow until an administrator reacts.
+pub(crate) const MIN_FREE: MinFree = MinFree {
+    percent: 5,
+    bytes: 1 << 30,
+};
 
 /// Records the intent (step 1), and then archives the data. With `founds`, the volume keeps its name and bootstrap
 /// claim.
@@ -149,35 +147,31 @@ pub(crate) fn prune_unborn(root: &Path) -> Result<()> {
     let mut all = list(root)?;
     all.retain(|archive| archive.name.ends_with("-unborn"));
     all.pop();
-    let mut pruned = Pruned {
-        deleted: Vec::new(),
-        kept: Vec::new(),
-    };
     for archive in all {
-        delete(root, archive.name, &mut pruned)?;
+        delete(root, &archive, "it has no acknowledged writes")?;
     }
     Ok(())
 }
 
-/// Deletes archives, oldest first: all but `keep`, or all while the disk is nearly full.
-pub(crate) fn prune(root: &Path, keep: usize, min_free: MinFree) -> Result<Pruned> {
+/// Deletes all archives but the newest one and the newest complete copy, and those too while the disk is nearly full. Incomplete
+/// data goes first. Returns the deleted names.
+pub(crate) fn prune(root: &Path, min_free: MinFree) -> Result<Vec<String>> {
     let mut all = deletable(root)?;
-    let kept = all.split_off(all.len().saturating_sub(keep));
-    let mut pruned = Pruned {
-        deleted: Vec::new(),
-        kept: Vec::new(),
-    };
+    let stay = [all.last(), all.iter().rfind(|archive| archive.is_copy())].map(|found| Some(found?.number));
+    let stays = |archive: &Archived| stay.contains(&Some(archive.number));
+    all.sort_by_key(|archive| (stays(archive), archive.is_copy(), archive.number));
+    let mut deleted = Vec::new();
     for archive in all {
-        delete(root, archive.name, &mut pruned)?;
-    }
-    for archive in kept {
-        if nearly_full(root, min_free)? {
-            delete(root, archive.name, &mut pruned)?;
+        if !stays(&archive) {
+            delete(root, &archive, "there is a newer one")?;
+        } else if nearly_full(root, min_free, 0)? {
+            delete(root, &archive, "the volume is nearly full")?;
         } else {
-            pruned.kept.push(archive.name);
+            break;
         }
+        deleted.push(archive.name);
     }
-    Ok(pruned)
+    Ok(deleted)
 }
 
 /// Deletes archives until a joining member's database fits. The target is free space of 1.5 times `database` bytes or
@@ -200,17 +194,15 @@ pub(crate) fn make_room(root: &Path, database: u64, free: impl Fn(&Path) -> Resu
     for archive in list(root)? {
         largest = largest.max(bytes(&archives(root).join(archive.name))?);
     }
-    let mut pruned = Pruned {
-        deleted: Vec::new(),
-        kept: Vec::new(),
-    };
+    let mut deleted = Vec::new();
     for archive in all {
         if free(root)? >= largest + largest / 2 {
             break;
         }
-        delete(root, archive.name, &mut pruned)?;
+        delete(root, &archive, "the new database needs its space")?;
+        deleted.push(archive.name);
     }
-    Ok(pruned.deleted)
+    Ok(deleted)
 }
 
 /// The total size of the files under a directory.
@@ -235,23 +227,23 @@ pub(crate) fn free(root: &Path) -> Result<u64> {
     Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
 }
 
-fn delete(root: &Path, name: String, pruned: &mut Pruned) -> Result<()> {
-    let path = archives(root).join(&name);
-    fs::remove_dir_all(&path).map_err(VolumeError::io("delete", &path))?;
-    pruned.deleted.push(name);
-    Ok(())
+fn delete(root: &Path, archive: &Archived, cause: &str) -> Result<()> {
+    let path = archives(root).join(&archive.name);
+    tracing::warn!("deleting {}, because {cause}", path.display());
+    fs::remove_dir_all(&path).map_err(VolumeError::io("delete", &path))
 }
 
-fn nearly_full(root: &Path, min_free: MinFree) -> Result<bool> {
+/// Whether the disk is nearly full once `more` bytes are written.
+pub(super) fn nearly_full(root: &Path, min_free: MinFree, more: u64) -> Result<bool> {
     let disk = rustix::fs::statvfs(root).map_err(|e| VolumeError::io("measure", root)(e.into()))?;
-    let (free, all) = (u128::from(disk.f_bavail), u128::from(disk.f_blocks));
-    let bytes = free * u128::from(disk.f_frsize);
-    Ok(free * 100 < all * u128::from(min_free.percent) && bytes < u128::from(min_free.bytes))
+    let free = disk.f_bavail.saturating_mul(disk.f_frsize).saturating_sub(more);
+    let size = u128::from(disk.f_blocks) * u128::from(disk.f_frsize);
+    Ok(u128::from(free) * 100 < size * u128::from(min_free.percent) && free < min_free.bytes)
 }
 
 /// True if the disk is nearly full and there are deletable archives.
 pub(crate) fn should_prune(root: &Path, min_free: MinFree) -> Result<bool> {
-    Ok(nearly_full(root, min_free)? && !deletable(root)?.is_empty())
+    Ok(nearly_full(root, min_free, 0)? && !deletable(root)?.is_empty())
 }
 
 /// The archives, oldest first, without the data from before the last rollback.

@@ -28,8 +28,8 @@ pub(crate) mod identity;
 mod layout;
 pub(crate) mod lock;
 pub(crate) mod probe;
-pub(crate) mod root_user;
 pub(crate) mod repair;
+pub(crate) mod root_user;
 mod snapshot;
 pub(crate) mod staged;
 #[cfg(test)]
@@ -41,7 +41,7 @@ use std::path::{Path, PathBuf};
 
 use muster_api::reasons::cure::{Cure, Site};
 
-pub(crate) use archive::{Archiving, MinFree, Pruned};
+pub(crate) use archive::{Archiving, MIN_FREE, MinFree};
 pub use error::{Result, VolumeError};
 pub(crate) use identity::{FoundingClaim, Home, JoinRecord, LastGood, Tombstone, VolumeIdentity, uuid_v4};
 pub(crate) use lock::VolumeLock;
@@ -207,11 +207,11 @@ impl Volume {
         archive::prune_unborn(&self.root)
     }
 
-    /// Deletes all but the newest `keep` archives, and those too while free space is below `min_free`.
+    /// Deletes the older archives, and the newest too while free space is below `min_free`. Returns their names.
     ///
     /// Call this only when the volume's member is a voter.
-    pub(crate) fn prune(&self, keep: usize, min_free: MinFree) -> Result<Pruned> {
-        archive::prune(&self.root, keep, min_free)
+    pub(crate) fn prune(&self, min_free: MinFree) -> Result<Vec<String>> {
+        archive::prune(&self.root, min_free)
     }
 
     /// Deletes older archives until a database of `database` bytes fits, and returns their names.

@@ -66,11 +66,12 @@ impl Volume {
         Ok(())
     }
 
-    /// Whether a new member's WAL and a `database` of so many bytes fit beside the present data. If the free space is unknown, they do not.
+    /// Whether a new member's WAL and a `database` of so many bytes fit beside the present data, and leave so much free that it is
+    /// not pruned. If the free space is unknown, they do not.
     pub(crate) fn has_space_to_rejoin(&self, database: u64) -> bool {
         /// etcd allocates two WAL files of 64 MB at its start.
         const FIRST_WAL: u64 = 128_000_000;
-        archive::free(&self.root).is_ok_and(|free| free > database.saturating_add(FIRST_WAL))
+        archive::nearly_full(&self.root, archive::MIN_FREE, database.saturating_add(FIRST_WAL)).is_ok_and(|full| !full)
     }
 
     /// Archives etcd's data, and keeps its database as the snapshot `file` to bootstrap the next cluster from.

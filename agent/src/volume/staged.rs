@@ -247,7 +247,7 @@ mod tests {
             percent: 101,
             bytes: u64::MAX,
         };
-        assert_eq!(volume.prune(1, full).unwrap().deleted, ["3-removed"]);
+        assert_eq!(volume.prune(full).unwrap(), ["3-removed"]);
         assert!(!volume.needs_pruning(full).unwrap());
         assert_eq!(
             fs::read_to_string(volume.rolled_back_database().unwrap()).unwrap(),

@@ -39,9 +39,7 @@ impl Executor {
             self.prepare_founding(member, token, *from_snapshot)?;
         }
         if let StartPlan::Existing { .. } = plan {
-            for archive in opened(&mut member.volume)?.make_room(member.observed.database)? {
-                tracing::info!(%archive, "deleted an older archive to free space for the new database");
-            }
+            opened(&mut member.volume)?.make_room(member.observed.database)?;
         }
         if *plan == StartPlan::Resume && self.ctx.exited_with_full_disk() && archives_are_in_the_way(member) {
             // On a full disk, etcd exits before it is seen to vote, so prune now. A failure does not block the start.

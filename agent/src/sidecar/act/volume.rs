@@ -11,16 +11,7 @@ use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::archive::archive_with;
 use crate::sidecar::member::opened;
 use crate::volume::archive::LEARNER;
-use crate::volume::{MinFree, Tombstone, Volume};
-
-/// The number of archives to keep, unless the disk is nearly full.
-const KEEP: usize = 1;
-/// The free space below which even the newest archive is deleted. With 1 GiB, etcd can still write its next WAL files
-/// (64 MB each) and snapshots, and the database can grow until an administrator reacts.
-const MIN_FREE: MinFree = MinFree {
-    percent: 5,
-    bytes: 1 << 30,
-};
+use crate::volume::{MIN_FREE, Tombstone, Volume};
 
 impl Executor {
     /// Records in the identity file what the running etcd has shown about its membership.
@@ -132,7 +123,7 @@ pub(super) fn prune_archives(member: &mut LocalMember) -> anyhow::Result<()> {
     let volume = opened(&mut member.volume)?;
     // Delete snapshots first, so that no archive is deleted because of the space that they take.
     volume.delete_snapshots()?;
-    volume.prune(KEEP, MIN_FREE)?;
+    volume.prune(MIN_FREE)?;
     member.memory.pruned = true;
     Ok(())
 }

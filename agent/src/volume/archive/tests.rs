@@ -174,13 +174,14 @@ fn archives_are_numbered_in_order_and_pruning_keeps_the_newest() {
         volume.archive(removed()).unwrap();
     }
     fs::create_dir(root.path().join("archive/somebody's")).unwrap();
-    let pruned = volume.prune(1, NEVER_FULL).unwrap();
-    assert_eq!(pruned.deleted, ["1-removed-member", "2-removed-member"]);
-    assert_eq!(pruned.kept, ["3-removed-member"]);
+    assert_eq!(
+        volume.prune(NEVER_FULL).unwrap(),
+        ["1-removed-member", "2-removed-member"]
+    );
     let kept = root.path().join("archive/3-removed-member/data/member/content");
     assert_eq!(fs::read_to_string(kept).unwrap(), "third");
     assert!(root.path().join("archive/somebody's").exists());
-    assert!(volume.prune(1, NEVER_FULL).unwrap().deleted.is_empty());
+    assert!(volume.prune(NEVER_FULL).unwrap().is_empty());
 }
 
 #[test]
@@ -190,7 +191,17 @@ fn the_tenth_archive_is_newer_than_the_ninth() {
     for number in 9..=11 {
         fs::create_dir_all(root.path().join(format!("archive/{number}-x"))).unwrap();
     }
-    assert_eq!(volume.prune(1, NEVER_FULL).unwrap().kept, ["11-x"]);
+    assert_eq!(volume.prune(NEVER_FULL).unwrap(), ["9-x", "10-x"]);
+}
+
+#[test]
+fn a_failed_join_does_not_displace_the_data_from_before() {
+    let root = tempfile::tempdir().unwrap();
+    let volume = member(root.path());
+    for name in ["1-removed", "2-differs", "3-learner", "4-learner"] {
+        fs::create_dir_all(root.path().join("archive").join(name)).unwrap();
+    }
+    assert_eq!(volume.prune(NEVER_FULL).unwrap(), ["3-learner", "1-removed"]);
 }
 
 #[test]
@@ -200,32 +211,19 @@ fn the_newest_archive_is_pruned_only_below_both_thresholds() {
     volume.archive(removed()).unwrap();
     // No disk has more than 100 % free.
     let plenty = MinFree { percent: 101, bytes: 0 };
-    assert_eq!(volume.prune(1, plenty).unwrap().kept, ["1-removed-member"]);
+    assert!(volume.prune(plenty).unwrap().is_empty());
     let full = MinFree {
         percent: 101,
         bytes: u64::MAX,
     };
-    let pruned = volume.prune(1, full).unwrap();
-    assert_eq!(
-        pruned,
-        Pruned {
-            deleted: vec!["1-removed-member".to_owned()],
-            kept: vec![]
-        }
-    );
+    assert_eq!(volume.prune(full).unwrap(), ["1-removed-member"]);
 }
 
 #[test]
 fn there_is_nothing_to_prune_where_nothing_was_archived() {
     let root = tempfile::tempdir().unwrap();
     let volume = member(root.path());
-    assert_eq!(
-        volume.prune(1, NEVER_FULL).unwrap(),
-        Pruned {
-            deleted: vec![],
-            kept: vec![]
-        }
-    );
+    assert!(volume.prune(NEVER_FULL).unwrap().is_empty());
 }
 
 #[test]
