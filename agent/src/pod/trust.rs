@@ -3,6 +3,8 @@
 //! etcd reads its certificates for each handshake, but its CAs only when it starts. So a certificate of a new CA locks out every new
 //! connection, while the open ones keep the cluster running.
 
+mod authority;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
@@ -48,32 +50,37 @@ pub(crate) enum Cause {
     NotLoaded,
     /// No valid CA in the mounted `ca.crt` of this certificate has signed it.
     NoCa(Certificate),
+    /// etcd would reject the mounted `ca.crt` of this certificate, because of what this clause says about a certificate in it.
+    FaultyCa(Certificate, &'static str),
     /// It is faulty itself, as this clause says.
     Faulty(String),
 }
 
 impl fmt::Display for Unusable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { issuer, .. } = self;
-        write!(
-            f,
-            "new connections fail, because the {} certificate",
-            self.certificate.folder()
-        )?;
-        if !issuer.is_empty() {
-            write!(f, " from the CA {issuer}")?;
+        let mut fails = format!("new connections fail, because the {} certificate", self.certificate.folder());
+        if !self.issuer.is_empty() {
+            fails = format!("{fails} from the CA {}", self.issuer);
         }
         match &self.cause {
-            Cause::NotLoaded => f.write_str(
-                " does not verify against the CAs with which etcd started: that CA is new, has a new key, or has expired and been renewed",
+            Cause::NotLoaded => write!(
+                f,
+                "{fails} does not verify against the CAs with which etcd started: that CA is new, has a new key, or has expired and been \
+                 renewed"
+            ),
+            Cause::FaultyCa(verifier, fault) => write!(
+                f,
+                "etcd cannot use the {} certificate's ca.crt, because a CA in it {fault}; correct ca.crt in all Secrets, and restart no \
+                 pod, because etcd keeps the CAs with which it started",
+                verifier.folder()
             ),
             Cause::NoCa(verifier) => write!(
                 f,
-                " does not verify against the {} certificate's ca.crt; one CA must sign all three certificates (server, peer and agent), \
+                "{fails} does not verify against the {} certificate's ca.crt; one CA must sign all three certificates (server, peer and agent), \
                  so issue them all again if the CA has changed or expired, and do not take them directly from a SelfSigned issuer",
                 verifier.folder()
             ),
-            Cause::Faulty(fault) => write!(f, " {fault}; issue it again"),
+            Cause::Faulty(fault) => write!(f, "{fails} {fault}; issue it again"),
         }
     }
 }
@@ -126,7 +133,7 @@ fn expiries(file: &Path, now: Duration) -> BTreeMap<(String, Vec<u8>), Duration>
         };
         let content = ca.tbs_certificate();
         let ends = content.validity().not_after.to_unix_duration();
-        if (content.validity().not_before.to_unix_duration()..ends).contains(&now) {
+        if now < ends && authority::fault(content, now).is_none() {
             let key = content
                 .subject_public_key_info()
                 .subject_public_key
@@ -162,10 +169,18 @@ fn verify(
     let Some((leaf, intermediates)) = chain.split_first() else {
         return Err(unusable(Cause::Faulty("is missing from tls.crt".into())));
     };
-    let fault = match handshake(shown, leaf, intermediates, valid_cas(bundle, now), now) {
+    if let Some(fault) = loading_fault(bundle).filter(|_| LOADED.contains(&verifier)) {
+        return Err(unusable(Cause::FaultyCa(verifier, fault)));
+    }
+    let cas = judged_cas(bundle, shown, &chain, now);
+    let sound = cas.iter().filter(|(_, fault)| fault.is_none()).map(|(ca, _)| ca.clone());
+    let fault = match handshake(shown, leaf, intermediates, sound.collect(), now) {
         Ok(()) => return Ok(()),
         Err(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
-            return Err(unusable(Cause::NoCa(verifier)));
+            let has_signed = |ca: &CertificateDer<'_>| handshake(shown, leaf, intermediates, vec![ca.clone()], now).is_ok();
+            let fault = cas.iter().find_map(|(ca, fault)| fault.filter(|_| has_signed(ca)));
+            let cause = fault.map_or(Cause::NoCa(verifier), |fault| Cause::FaultyCa(verifier, fault));
+            return Err(unusable(cause));
         }
         // The text of these errors has the present time, so the message would keep changing.
         Err(CertificateError::Expired | CertificateError::ExpiredContext { .. }) => "has expired".to_owned(),
@@ -182,9 +197,11 @@ fn handshake(
     shown: Certificate,
     leaf: &CertificateDer<'_>,
     intermediates: &[CertificateDer<'_>],
-    cas: RootCertStore,
+    trusted: Vec<CertificateDer<'_>>,
     now: Duration,
 ) -> Result<(), CertificateError> {
+    let mut cas = RootCertStore::empty();
+    cas.add_parsable_certificates(trusted);
     let (provider, now) = (Arc::new(default_provider()), UnixTime::since_unix_epoch(now));
     let verified = if shown == Certificate::Agent {
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(cas), provider).build();
@@ -202,15 +219,40 @@ fn handshake(
     })
 }
 
-/// The CAs of a PEM bundle that have not expired. Go rejects an expired CA even as a trust anchor, which rustls does not check.
-fn valid_cas(bundle: &[u8], now: Duration) -> RootCertStore {
-    let has_expired = |ca: &CertificateDer<'_>| {
-        let parsed = x509_cert::Certificate::from_der(ca);
-        parsed.is_ok_and(|ca| ca.tbs_certificate().validity().not_after.to_unix_duration() < now)
-    };
-    let mut cas = RootCertStore::empty();
-    let all = CertificateDer::pem_slice_iter(bundle).flatten();
-    cas.add_parsable_certificates(all.filter(|ca| !has_expired(ca)));
+/// What keeps etcd from starting with a PEM bundle. It parses every block as a certificate (`NewCertPool` in its `tlsutil.go`).
+fn loading_fault(bundle: &[u8]) -> Option<&'static str> {
+    let text = String::from_utf8_lossy(bundle);
+    let mut labels = text.lines().filter_map(|line| line.strip_prefix("-----BEGIN "));
+    if labels.any(|label| !label.starts_with("CERTIFICATE-")) {
+        return Some("is not a plain certificate, but another PEM block such as a key");
+    }
+    let mut cas = CertificateDer::pem_slice_iter(bundle).flatten();
+    cas.find_map(|ca| authority::parse_fault(x509_cert::Certificate::from_der(&ca).ok()?.tbs_certificate()))
+}
+
+/// The CAs of a PEM bundle that have not expired, each with the fault for which Go would refuse it for the `chain` of `shown`.
+fn judged_cas(
+    bundle: &[u8],
+    shown: Certificate,
+    chain: &[CertificateDer<'_>],
+    now: Duration,
+) -> Vec<(CertificateDer<'static>, Option<&'static str>)> {
+    let parsed = |der: &CertificateDer<'_>| x509_cert::Certificate::from_der(der).ok();
+    let issuers = Vec::from_iter(chain.iter().filter_map(parsed).map(|it| it.tbs_certificate().issuer().clone()));
+    let mut cas = Vec::new();
+    for der in CertificateDer::pem_slice_iter(bundle).flatten() {
+        let ca = parsed(&der);
+        let fault = match ca.as_ref().map(x509_cert::Certificate::tbs_certificate) {
+            Some(ca) if ca.validity().not_after.to_unix_duration() < now => continue,
+            // A certificate that is trusted itself needs no CA.
+            Some(ca) if chain.first() != Some(&der) => {
+                let intermediates = issuers.iter().position(|issuer| issuer == ca.subject());
+                authority::fault(ca, now).or(authority::chain_fault(ca, shown, intermediates.unwrap_or(0)))
+            }
+            _ => None,
+        };
+        cas.push((der, fault));
+    }
     cas
 }
 

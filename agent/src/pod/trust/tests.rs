@@ -1,7 +1,8 @@
 //! Tests with real certificates in a pod's folders.
 
 use rcgen::{
-    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair, date_time_ymd,
+    BasicConstraints, CertificateParams, CertifiedIssuer, CustomExtension, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
+    KeyUsagePurpose, date_time_ymd,
 };
 
 use super::*;
@@ -195,4 +196,70 @@ fn an_expired_or_missing_certificate_is_not_blamed_on_the_ca() {
         let message = pod.unusable().unwrap().to_string();
         assert!(message.contains(words), "{message}");
     }
+}
+
+fn add_critical(params: &mut CertificateParams, id: &[u64]) {
+    // An empty sequence.
+    let mut extension = CustomExtension::from_oid_content(id, vec![0x30, 0]);
+    extension.set_criticality(true);
+    params.custom_extensions.push(extension);
+}
+
+#[test]
+fn a_renewed_ca_that_go_would_reject_is_named_and_restarts_nothing() {
+    type Change = fn(&mut CertificateParams);
+    let faults: [(&str, Change); 8] = [
+        ("CA:TRUE", |ca| ca.is_ca = IsCa::NoCa),
+        ("CA:TRUE", |ca| ca.is_ca = IsCa::ExplicitNoCa),
+        ("keyCertSign", |ca| ca.key_usages = vec![KeyUsagePurpose::DigitalSignature]),
+        ("not valid yet", |ca| ca.not_before = date_time_ymd(2031, 1, 1)),
+        ("unknown critical", |ca| add_critical(ca, &[1, 2, 3, 4])),
+        ("marked critical", |ca| add_critical(ca, &[2, 5, 29, 35])),
+        ("without clientAuth", |ca| ca.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth]),
+        ("without serverAuth", |ca| ca.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth]),
+    ];
+    let key = KeyPair::generate().unwrap();
+    let loaded = CertifiedIssuer::self_signed(ca_params("company", 2035), KeyPair::from_pem(&key.serialize_pem()).unwrap()).unwrap();
+    let sound = ca_params("company", 2040).self_signed(&key).unwrap().pem();
+    let mut bundles = vec![("PEM block", sound.clone() + &key.serialize_pem())];
+    for (words, change) in faults {
+        let mut params = ca_params("company", 2040);
+        change(&mut params);
+        bundles.push((words, params.self_signed(&key).unwrap().pem()));
+    }
+    for (words, bundle) in bundles {
+        let pod = Pod::started(&loaded, &loaded.pem());
+        pod.issue_all(&loaded, &bundle);
+        let message = pod.unusable().expect(words).to_string();
+        assert!(message.contains(words) && message.contains("correct ca.crt"), "{message}");
+        pod.issue_all(&loaded, &sound);
+        assert!(pod.needs_restart() && pod.cause().is_none(), "{words}");
+    }
+}
+
+#[test]
+fn a_faulty_ca_beside_a_sound_one_is_neither_a_fault_nor_a_renewal() {
+    let key = KeyPair::generate().unwrap();
+    let mut params = ca_params("company", 2045);
+    params.is_ca = IsCa::ExplicitNoCa;
+    let faulty = params.self_signed(&key).unwrap().pem();
+    let sound = CertifiedIssuer::self_signed(ca_params("company", 2040), key).unwrap();
+    let pod = Pod::started(&sound, &sound.pem());
+    pod.issue_all(&sound, &(faulty + &sound.pem()));
+    assert!(pod.cause().is_none() && !pod.needs_restart());
+}
+
+#[test]
+fn a_path_length_counts_the_intermediates_below_the_ca() {
+    let mut params = ca_params("company", 2040);
+    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    let root = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
+    let pod = Pod::started(&root, &root.pem());
+    let with_root = leaf(Certificate::Peer, &root, 2040) + &root.pem();
+    pod.mount(Certificate::Peer, &with_root, &root.pem());
+    assert_eq!(pod.cause(), None);
+    let issuer = CertifiedIssuer::signed_by(ca_params("issuer", 2040), KeyPair::generate().unwrap(), &root).unwrap();
+    let chain = leaf(Certificate::Peer, &issuer, 2040) + &issuer.pem();
+    pod.mount(Certificate::Peer, &chain, &root.pem());
+    assert!(pod.unusable().unwrap().to_string().contains("path length"));
 }
