@@ -25,6 +25,9 @@ use super::certificates::Certificates;
 /// The certificates whose `ca.crt` etcd loads when it starts. The agents read theirs for each connection.
 pub(crate) const LOADED: [Certificate; 2] = [Certificate::Server, Certificate::Peer];
 
+/// A file in the pod's run directory, which exists from etcd's start until it has served with the CAs that it has loaded.
+pub(crate) const UNPROVEN: &str = "loaded-cas-unproven";
+
 /// Each certificate that is shown, and the one whose `ca.crt` verifies it: at etcd's client port, at both ends of a peer connection, and
 /// in the agents.
 const HANDSHAKES: [(Certificate, Certificate); 4] = [
@@ -58,7 +61,10 @@ pub(crate) enum Cause {
 
 impl fmt::Display for Unusable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut fails = format!("new connections fail, because the {} certificate", self.certificate.folder());
+        let mut fails = format!(
+            "new connections fail, because the {} certificate",
+            self.certificate.folder()
+        );
         if !self.issuer.is_empty() {
             fails = format!("{fails} from the CA {}", self.issuer);
         }
@@ -123,6 +129,17 @@ pub(crate) fn has_renewed_ca(certificates: &Certificates, run_dir: &Path, now: D
     is_renewed
 }
 
+/// Whether etcd has not served since its start, and other CAs that verify the certificates are mounted now.
+pub(crate) fn has_corrected_ca(certificates: &Certificates, run_dir: &Path, now: Duration) -> bool {
+    let has_changed = |certificate| {
+        let mounted = std::fs::read(certificates.path(certificate, "ca.crt")).ok();
+        std::fs::read(run_dir.join(loaded_file(certificate))).is_ok_and(|loaded| Some(loaded) != mounted)
+    };
+    run_dir.join(UNPROVEN).exists()
+        && LOADED.into_iter().any(has_changed)
+        && find_unusable(certificates, None, now).is_none()
+}
+
 /// The last expiry of each CA that is valid `now` in a PEM file, by its name and public key.
 fn expiries(file: &Path, now: Duration) -> BTreeMap<(String, Vec<u8>), Duration> {
     let bundle = std::fs::read(file).unwrap_or_default();
@@ -173,11 +190,15 @@ fn verify(
         return Err(unusable(Cause::FaultyCa(verifier, fault)));
     }
     let cas = judged_cas(bundle, shown, &chain, now);
-    let sound = cas.iter().filter(|(_, fault)| fault.is_none()).map(|(ca, _)| ca.clone());
+    let sound = cas
+        .iter()
+        .filter(|(_, fault)| fault.is_none())
+        .map(|(ca, _)| ca.clone());
     let fault = match handshake(shown, leaf, intermediates, sound.collect(), now) {
         Ok(()) => return Ok(()),
         Err(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
-            let has_signed = |ca: &CertificateDer<'_>| handshake(shown, leaf, intermediates, vec![ca.clone()], now).is_ok();
+            let has_signed =
+                |ca: &CertificateDer<'_>| handshake(shown, leaf, intermediates, vec![ca.clone()], now).is_ok();
             let fault = cas.iter().find_map(|(ca, fault)| fault.filter(|_| has_signed(ca)));
             let cause = fault.map_or(Cause::NoCa(verifier), |fault| Cause::FaultyCa(verifier, fault));
             return Err(unusable(cause));
@@ -238,7 +259,12 @@ fn judged_cas(
     now: Duration,
 ) -> Vec<(CertificateDer<'static>, Option<&'static str>)> {
     let parsed = |der: &CertificateDer<'_>| x509_cert::Certificate::from_der(der).ok();
-    let issuers = Vec::from_iter(chain.iter().filter_map(parsed).map(|it| it.tbs_certificate().issuer().clone()));
+    let issuers = Vec::from_iter(
+        chain
+            .iter()
+            .filter_map(parsed)
+            .map(|it| it.tbs_certificate().issuer().clone()),
+    );
     let mut cas = Vec::new();
     for der in CertificateDer::pem_slice_iter(bundle).flatten() {
         let ca = parsed(&der);

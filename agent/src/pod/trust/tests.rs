@@ -1,8 +1,8 @@
 //! Tests with real certificates in a pod's folders.
 
 use rcgen::{
-    BasicConstraints, CertificateParams, CertifiedIssuer, CustomExtension, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
-    KeyUsagePurpose, date_time_ymd,
+    BasicConstraints, CertificateParams, CertifiedIssuer, CustomExtension, DnType, ExtendedKeyUsagePurpose, IsCa,
+    KeyPair, KeyUsagePurpose, date_time_ymd,
 };
 
 use super::*;
@@ -211,15 +211,25 @@ fn a_renewed_ca_that_go_would_reject_is_named_and_restarts_nothing() {
     let faults: [(&str, Change); 8] = [
         ("CA:TRUE", |ca| ca.is_ca = IsCa::NoCa),
         ("CA:TRUE", |ca| ca.is_ca = IsCa::ExplicitNoCa),
-        ("keyCertSign", |ca| ca.key_usages = vec![KeyUsagePurpose::DigitalSignature]),
+        ("keyCertSign", |ca| {
+            ca.key_usages = vec![KeyUsagePurpose::DigitalSignature]
+        }),
         ("not valid yet", |ca| ca.not_before = date_time_ymd(2031, 1, 1)),
         ("unknown critical", |ca| add_critical(ca, &[1, 2, 3, 4])),
         ("marked critical", |ca| add_critical(ca, &[2, 5, 29, 35])),
-        ("without clientAuth", |ca| ca.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth]),
-        ("without serverAuth", |ca| ca.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth]),
+        ("without clientAuth", |ca| {
+            ca.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth]
+        }),
+        ("without serverAuth", |ca| {
+            ca.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth]
+        }),
     ];
     let key = KeyPair::generate().unwrap();
-    let loaded = CertifiedIssuer::self_signed(ca_params("company", 2035), KeyPair::from_pem(&key.serialize_pem()).unwrap()).unwrap();
+    let loaded = CertifiedIssuer::self_signed(
+        ca_params("company", 2035),
+        KeyPair::from_pem(&key.serialize_pem()).unwrap(),
+    )
+    .unwrap();
     let sound = ca_params("company", 2040).self_signed(&key).unwrap().pem();
     let mut bundles = vec![("PEM block", sound.clone() + &key.serialize_pem())];
     for (words, change) in faults {
@@ -231,7 +241,10 @@ fn a_renewed_ca_that_go_would_reject_is_named_and_restarts_nothing() {
         let pod = Pod::started(&loaded, &loaded.pem());
         pod.issue_all(&loaded, &bundle);
         let message = pod.unusable().expect(words).to_string();
-        assert!(message.contains(words) && message.contains("correct ca.crt"), "{message}");
+        assert!(
+            message.contains(words) && message.contains("correct ca.crt"),
+            "{message}"
+        );
         pod.issue_all(&loaded, &sound);
         assert!(pod.needs_restart() && pod.cause().is_none(), "{words}");
     }
@@ -262,4 +275,21 @@ fn a_path_length_counts_the_intermediates_below_the_ca() {
     let chain = leaf(Certificate::Peer, &issuer, 2040) + &issuer.pem();
     pod.mount(Certificate::Peer, &chain, &root.pem());
     assert!(pod.unusable().unwrap().to_string().contains("path length"));
+}
+
+#[test]
+fn only_an_etcd_that_has_never_served_is_restarted_for_any_usable_change_of_its_cas() {
+    let (old, new) = (ca(), ca());
+    let pod = Pod::started(&old, &old.pem());
+    let (marker, is_corrected) = (pod.dir.path().join(UNPROVEN), || {
+        has_corrected_ca(&pod.certificates, pod.dir.path(), NOW)
+    });
+    std::fs::write(&marker, "").unwrap();
+    assert!(!is_corrected(), "nothing has changed");
+    pod.issue_all(&old, &new.pem());
+    assert!(!is_corrected(), "the certificates do not verify");
+    pod.issue_all(&new, &new.pem());
+    assert!(is_corrected());
+    std::fs::remove_file(marker).unwrap();
+    assert!(!is_corrected(), "its open connections still work");
 }

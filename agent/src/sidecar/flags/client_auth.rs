@@ -22,7 +22,7 @@ use ring::hmac;
 use serde_json::json;
 
 use crate::pod::certificates::Certificates;
-use crate::pod::trust::{LOADED, loaded_file};
+use crate::pod::trust::{LOADED, UNPROVEN, loaded_file};
 use crate::volume::identity::write_atomically;
 
 /// A year. Default tokens are extended by each use, so existing clients may never log in a second time. A token is useless
@@ -59,6 +59,7 @@ pub(crate) fn prepare(
 /// Records the CAs that etcd is about to load. A failure only costs the [check of the certificates](crate::pod::trust), and an earlier
 /// start's record must not mislead that.
 fn record_cas(certificates: &Certificates, dir: &Path) {
+    _ = fs::write(dir.join(UNPROVEN), "");
     for certificate in LOADED {
         let name = loaded_file(certificate);
         let bundle = fs::read(certificates.path(certificate, "ca.crt"));
