@@ -194,7 +194,7 @@ impl Comparer {
             && let Some((their_version, theirs)) = self.present_hash(other, anchor.revision).await
             && (version, own.since) == (&their_version, theirs.since)
         {
-            let likeness = if *own == theirs {
+            let likeness = if *own == theirs || self.are_empty([anchor.voter, other], anchor.revision).await? {
                 Likeness::SameHash
             } else {
                 Likeness::OtherHash
@@ -223,6 +223,17 @@ impl Comparer {
             .as_ref()
             .is_some_and(|earlier| own.revision >= earlier.revision);
         is_recent.then_some((Likeness::SameHash, own.revision))
+    }
+
+    /// Whether neither member had a key. The hash of an empty store includes what a running compaction has yet to delete
+    /// (`WriteKeyValue` in etcd's `mvcc/hash.go`), so it can differ between sound members.
+    async fn are_empty(&self, voters: [&Voter; 2], revision: i64) -> Option<bool> {
+        for voter in voters {
+            if self.ctx.etcd.has_keys(&voter.url, revision, READ_TIMEOUT).await.ok()? {
+                return Some(false);
+            }
+        }
+        Some(true)
     }
 
     /// The member's version and hash, unless computing that would make its clients wait.
