@@ -165,7 +165,7 @@ impl Found {
         let has_old_log = |report: &&StatusReport| report.log_version.as_deref() == Some("3.5");
         match reports().find(has_old_log) {
             Some(report) if wanted.minor_version() > MinorVersion(3, 6) => Err(Risky.because(format!(
-                "etcd {wanted} would crash on the etcd 3.5 log entries of {}: wait a few minutes for its agent to clear them",
+                "{} still has log entries of etcd 3.5, on which 3.7.0 to 3.7.3 crash: wait a few minutes for its agent to clear them",
                 report.pod
             ))),
             _ => Ok(()),

@@ -365,7 +365,7 @@ fn what_cannot_work_is_refused() {
     healthy(3)
         .with(old_log)
         .etcd("3.7.3")
-        .expect_refusal("log entries of db-1");
+        .expect_refusal("db-1 still has log entries of etcd 3.5");
 }
 
 #[test]

@@ -253,8 +253,8 @@ pub struct SeatStatus {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
     /// Oldest etcd minor version whose log entries the member would replay if it
-    /// restarted now: 3.5, or 3.6 for any later version. etcd 3.7 cannot read entries
-    /// written by 3.5.
+    /// restarted now: 3.5, or 3.6 for any later version. etcd 3.7.0 to 3.7.3 cannot read
+    /// entries written by 3.5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log_version: Option<String>,
     /// Oldest etcd minor version that can start with the seat's data. It matches

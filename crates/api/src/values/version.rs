@@ -148,10 +148,11 @@ impl Version {
         MinorVersion(self.major, self.minor)
     }
 
-    /// A message about the known defects of this version. The later fixes are those of a watch (GHSA-xg4h-6gfc-h4m8) and of a
-    /// request with an empty `range_end` (`mkGteRange` in etcd), both of which ignored the user's permissions.
+    /// A message about the known defects of this version. A watch ignored the user's permissions (GHSA-xg4h-6gfc-h4m8), and
+    /// before 3.7 so did a request with an empty `range_end` (`mkGteRange` in etcd). Up to 3.7.4, a defragmentation does not sync
+    /// the rename of the new file (`defrag` in `backend.go`).
     pub fn advisory(self) -> Option<String> {
-        let (learners, permissions) = match (self.major, self.minor) {
+        let (learners, sound) = match (self.major, self.minor) {
             (3, 5) => (Self::new(3, 5, 31), Self::new(3, 5, 37)),
             (3, 6) => (Self::new(3, 6, 12), Self::new(3, 6, 18)),
             (3, 7) => (Self::new(3, 7, 0), Self::new(3, 7, 5)),
@@ -161,12 +162,15 @@ impl Version {
             _ if self < learners => {
                 "known bugs that affect learners, and let users reach keys beyond their permissions"
             }
-            _ if self < permissions => "a known bug that lets users reach keys beyond their permissions",
+            _ if self > Self::new(3, 7, 0) && self < sound => {
+                "a known bug that can cost a member its latest writes if its node crashes after a defragmentation"
+            }
+            _ if self < sound => "a known bug that lets users reach keys beyond their permissions",
             _ => return None,
         };
         let (major, minor) = (self.major, self.minor);
         Some(format!(
-            "etcd {self} has {defects}; upgrade to {permissions} or a later {major}.{minor}."
+            "etcd {self} has {defects}; upgrade to {sound} or a later {major}.{minor}."
         ))
     }
 }
@@ -401,10 +405,17 @@ mod tests {
                 "{text}"
             );
         }
-        for text in ["3.5.31", "3.5.36", "3.6.13", "3.6.17", "3.7.0", "3.7.4"] {
+        for text in ["3.5.31", "3.5.36", "3.6.13", "3.6.17", "3.7.0"] {
             assert!(
                 v(text).advisory().is_some_and(|said| said.contains("permissions")),
                 "{text}"
+            );
+        }
+        for text in ["3.7.1", "3.7.4"] {
+            let said = v(text).advisory().unwrap();
+            assert!(
+                said.contains("defragmentation") && !said.contains("permissions"),
+                "{said}"
             );
         }
         for text in ["3.5.37", "3.6.18", "3.7.5", DEFAULT] {

@@ -238,7 +238,7 @@ impl DataVersion {
                 ..
             } => format!("all members run {version}"),
             Invalid::OldLogs(_, pods) => format!(
-                "the agents of {pods} have cleared the etcd 3.5 log entries that it cannot read, which takes minutes \
+                "the agents of {pods} have cleared the etcd 3.5 log entries, which takes minutes \
                  if all members are running"
             ),
             Invalid::AwaitsBackup(_, until) => until.clone(),

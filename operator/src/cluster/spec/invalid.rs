@@ -37,9 +37,9 @@ pub(crate) enum Invalid {
         written: Version,
         error: VersionError,
     },
-    /// The version cannot read etcd 3.5 entries, which the logs of the listed pods may still contain.
+    /// The version waits until the logs of the listed pods have no etcd 3.5 entries.
     #[error(
-        "etcd {0} would crash on etcd 3.5 log entries, which {1} may still have. With all members running 3.6, agents \
+        "etcd {0} waits, because {1} may still have etcd 3.5 log entries, on which 3.7.0 to 3.7.3 crash. With all members running 3.6, agents \
          of this release clear them within minutes, and the upgrade then starts. If the cluster is not running, set \
          spec.version to a 3.6 release, such as 3.6.16, first"
     )]

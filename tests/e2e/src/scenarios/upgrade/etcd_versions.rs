@@ -53,7 +53,7 @@ async fn upgrades(cx: &Ctx) -> Result<()> {
     .await?;
     let newest = version("newest-3.7")?;
     ask_version(&cluster, &newest).await?;
-    for cause in ["starts when all members run", "that it cannot read"] {
+    for cause in ["starts when all members run", "have cleared the etcd 3.5 log entries"] {
         cluster.says("Ready", cause, secs(120)).await?;
     }
     runs(&cluster, &newest).await?;
