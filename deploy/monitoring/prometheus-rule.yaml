@@ -470,10 +470,25 @@ spec:
         summary: etcd members have inconsistent data.
         description: >-
           Members of {{ $labels.namespace }}/{{ $labels.cluster }} have inconsistent data. Reads may be wrong, and with the
-          CORRUPT alarm etcd rejects all clients. Find the members to replace with: kubectl muster why {{ $labels.cluster }}
+          CORRUPT alarm etcd rejects all clients. Find the members with: kubectl muster why {{ $labels.cluster }}
           --namespace {{ $labels.namespace }}
         failure_mode: Members have inconsistent data
         runbook: docs/troubleshooting/failure-modes.md#members-have-inconsistent-data
+
+    # A repair is too short for MusterMembersDiffer. The alert also ends when the old data is deleted.
+    - alert: MusterMemberRepaired
+      expr: >-
+        time() - max by (namespace, cluster, pod) (muster_agent_repair_timestamp_seconds{job="muster-agent"}) < 24 * 3600
+      labels:
+        severity: warning
+      annotations:
+        summary: An etcd member has set its data aside.
+        description: >-
+          {{ $labels.namespace }}/{{ $labels.pod }} had corrupt or differing data, and has set it aside to rejoin as a new member.
+          Writes that only it had are gone from the cluster. For details, run: kubectl muster doctor {{ $labels.cluster }}
+          --namespace {{ $labels.namespace }}
+        failure_mode: A member has repaired itself
+        runbook: docs/troubleshooting/failure-modes.md#a-member-has-repaired-itself
 
     # The alert waits an hour, because the next backup may succeed.
     - alert: MusterBackupsFail

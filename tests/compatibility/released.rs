@@ -73,6 +73,9 @@ fn unfit(path: &str, schema: &Value, value: &mut Value) -> Vec<String> {
             for (name, field) in fields {
                 match known.get(name) {
                     Some(schema) => found.extend(unfit(&format!("{path}.{name}"), schema, field)),
+                    None if schema["x-kubernetes-preserve-unknown-fields"] == true => {}
+                    // Nothing has set it since 0.7.0, and the API server drops it when it reads the object.
+                    None if (path, name.as_str()) == ("status", "summary") => {}
                     None => found.push(format!("{path}.{name} is unknown")),
                 }
             }

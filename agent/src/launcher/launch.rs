@@ -334,7 +334,7 @@ impl Launch {
             ended: self.is_stopped_on_order && self.etcd.is_none(),
             missing: programs::missing(&self.config.etcd),
             memory: super::headroom::Memory::default().ceiling(),
-            preparer: Some(self.preparations.state()),
+            preparer: self.preparations.state(),
         });
         if let Some(exit) = &self.unreported {
             self.send(ToAgent::Exited(exit.clone()));

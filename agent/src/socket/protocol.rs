@@ -121,9 +121,9 @@ pub(crate) enum ToAgent {
         /// The memory available to the etcd container, in bytes.
         #[serde(default)]
         memory: Option<u64>,
-        /// The state of the last preparation. A launcher that omits this does not support preparations.
+        /// The state of the last preparation.
         #[serde(default)]
-        preparer: Option<Preparer>,
+        preparer: Preparer,
     },
     /// A preparation has finished.
     Prepared { preparer: Preparer },
@@ -211,10 +211,11 @@ pub(crate) struct PrepareOrder {
 }
 
 /// The state of the launcher's last [`PrepareOrder`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Preparer {
     /// There was none, or it succeeded.
+    #[default]
     Idle,
     Running,
     Failed {

@@ -36,8 +36,8 @@ pub(crate) struct LauncherState {
     pub(crate) missing: Vec<String>,
     /// The memory available to the etcd container, in bytes.
     pub(crate) memory: Option<u64>,
-    /// The state of the last preparation. `None` if the launcher does not support preparations.
-    pub(crate) preparer: Option<Preparer>,
+    /// The state of the last preparation.
+    pub(crate) preparer: Preparer,
     /// The last etcd exit that was reported to this agent.
     pub(crate) last_exit: Option<Exit>,
     /// The number of etcd exits that were reported to this agent.
@@ -149,9 +149,8 @@ impl LauncherHandle {
 
     /// Orders a preparation, which counts as running at once.
     pub(crate) fn send_prepare(&self, order: PrepareOrder) -> Result<(), NotConnected> {
-        self.shared.order(FromAgent::Prepare(order), |state| {
-            state.preparer = Some(Preparer::Running)
-        })
+        self.shared
+            .order(FromAgent::Prepare(order), |state| state.preparer = Preparer::Running)
     }
 
     /// Stops etcd. The launcher then requests a plan.
@@ -337,7 +336,7 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
             state.last_exit = Some(exit);
             state.exits += 1;
         }
-        ToAgent::Prepared { preparer } => state.preparer = Some(preparer),
+        ToAgent::Prepared { preparer } => state.preparer = preparer,
         // Every message wakes the loop, which is all that `Serves` is for.
         ToAgent::Serves {} | ToAgent::Leave {} | ToAgent::Defragment {} => {}
     }

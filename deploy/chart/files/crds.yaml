@@ -1045,9 +1045,9 @@ spec:
                               Name of a Secret in the same namespace with the store's credentials. Name each
                               key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
                               AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
-                              The optional key ca.crt holds an additional CA certificate for the store, and
-                              age-identity holds the private keys for decryption. Default: none, for use with
-                              workload identity.
+                              The optional key ca.crt holds an additional CA certificate for the store. To
+                              restore an encrypted backup, use a temporary copy of the Secret with the private
+                              keys in age-identity. Default: none, for use with workload identity.
                             maxLength: 253
                             minLength: 1
                             nullable: true
@@ -6126,14 +6126,11 @@ spec:
                       minimum: -9.223372036854775e+18
                       nullable: true
                       type: integer
-                    followsOrders:
-                      description: Always true. The operator of 0.6.0 replaces no member without it.
-                      type: boolean
                     logVersion:
                       description: |-
                         Oldest etcd minor version whose log entries the member would replay if it
-                        restarted now: 3.5, or 3.6 for any later version. etcd 3.7 cannot read entries
-                        written by 3.5.
+                        restarted now: 3.5, or 3.6 for any later version. etcd 3.7.0 to 3.7.3 cannot read
+                        entries written by 3.5.
                       nullable: true
                       type: string
                     memberID:
@@ -6205,9 +6202,6 @@ spec:
                         version, except during a downgrade. Absent until etcd has served requests.
                       nullable: true
                       type: string
-                    supportsRollback:
-                      description: Always true. The operator of 0.6.0 starts no rollback without it.
-                      type: boolean
                     unreachableMembers:
                       description: |-
                         IDs of the voters to which the member has no connection. Only the leader's seat
@@ -6237,16 +6231,13 @@ spec:
                   - name
                   - phase
                   type: object
+                  x-kubernetes-preserve-unknown-fields: true
                 type: array
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
               selector:
                 description: Label selector of the cluster's pods, for the scale subresource.
-                nullable: true
-                type: string
-              summary:
-                description: "Not set: use phase. Only the operator of 0.6.0 writes it."
                 nullable: true
                 type: string
               targetVersion:
@@ -7818,9 +7809,9 @@ spec:
                       Name of a Secret in the same namespace with the store's credentials. Name each
                       key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
                       AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
-                      The optional key ca.crt holds an additional CA certificate for the store, and
-                      age-identity holds the private keys for decryption. Default: none, for use with
-                      workload identity.
+                      The optional key ca.crt holds an additional CA certificate for the store. To
+                      restore an encrypted backup, use a temporary copy of the Secret with the private
+                      keys in age-identity. Default: none, for use with workload identity.
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -9152,9 +9143,9 @@ spec:
                           Name of a Secret in the same namespace with the store's credentials. Name each
                           key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
                           AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
-                          The optional key ca.crt holds an additional CA certificate for the store, and
-                          age-identity holds the private keys for decryption. Default: none, for use with
-                          workload identity.
+                          The optional key ca.crt holds an additional CA certificate for the store. To
+                          restore an encrypted backup, use a temporary copy of the Secret with the private
+                          keys in age-identity. Default: none, for use with workload identity.
                         maxLength: 253
                         minLength: 1
                         nullable: true

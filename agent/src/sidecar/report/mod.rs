@@ -233,8 +233,6 @@ impl Reporter {
             unreachable_members: facts.maintenance.unreachable_members(),
             old_members_live: self.old_members_live(member),
             missing_programs: self.ctx.launcher.state().missing,
-            follows_orders: true,
-            supports_rollback: true,
             outage: member.observed.outage.clone().filter(|_| facts.quorum == Quorum::Lost),
         }
     }

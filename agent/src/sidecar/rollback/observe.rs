@@ -64,7 +64,7 @@ impl RollbackObserver {
     }
 }
 
-fn preparation(preparer: Option<Preparer>, volume: &Volume, peer_url: &str) -> Preparation {
+fn preparation(preparer: Preparer, volume: &Volume, peer_url: &str) -> Preparation {
     let failed = |why: &str| Preparation::Failed(why.to_owned());
     let attempt = volume.staged_request().and_then(|id| Some((volume.attempt(&id)?, id)));
     match (attempt, preparer) {
@@ -75,21 +75,14 @@ fn preparation(preparer: Option<Preparer>, volume: &Volume, peer_url: &str) -> P
             token: attempt.token,
             index_limit: attempt.index_limit,
         }),
-        (_, Some(Preparer::Running)) => Preparation::Running,
-        (_, None) => failed(
-            "its launcher is from an earlier release: restart the cluster with kubectl muster restart, and order the rollback again",
-        ),
-        (None, Some(_)) => Preparation::NotStarted,
-        (Some((_, id)), Some(Preparer::Failed { snapshot, why, stderr }))
-            if snapshot == volume.staged_snapshot(&id) =>
-        {
+        (_, Preparer::Running) => Preparation::Running,
+        (None, _) => Preparation::NotStarted,
+        (Some((_, id)), Preparer::Failed { snapshot, why, stderr }) if snapshot == volume.staged_snapshot(&id) => {
             let message = exit_reason(None, &stderr).map(|message| format!(": {message}"));
             Preparation::Failed(why + &message.unwrap_or_default())
         }
         // No second attempt: the first may be why the container has restarted.
-        (Some(_), Some(_)) => {
-            failed("a restart interrupted etcdutl: check the pod's status, and order the rollback again")
-        }
+        (Some(_), _) => failed("a restart interrupted etcdutl: check the pod's status, and order the rollback again"),
     }
 }
 
@@ -113,15 +106,14 @@ mod tests {
         };
         let failure = |id| {
             let stderr = vec!["Error: invalid database".into()];
-            Some(Preparer::Failed {
+            Preparer::Failed {
                 snapshot: volume.staged_snapshot(id),
                 why: "etcdutl failed".into(),
                 stderr,
-            })
+            }
         };
         volume.begin_staging("a").unwrap();
         is(failure("earlier"), "url", "NotStarted");
-        is(None, "url", "earlier release");
         let attempt = Attempt {
             token: "t".into(),
             peer_url: "url".into(),
@@ -130,12 +122,12 @@ mod tests {
         volume.note_attempt("a", &attempt).unwrap();
         let (made, data) = volume.staged_data("a");
         std::fs::create_dir(&made).unwrap();
-        is(Some(Preparer::Running), "url", "Running");
+        is(Preparer::Running, "url", "Running");
         is(failure("a"), "url", "etcdutl failed: Error: invalid database");
         is(failure("earlier"), "url", "interrupted");
-        is(Some(Preparer::Idle), "url", "interrupted");
+        is(Preparer::Idle, "url", "interrupted");
         std::fs::rename(made, data).unwrap();
-        is(Some(Preparer::Idle), "url", "Ready");
-        is(Some(Preparer::Idle), "another", "peer URL");
+        is(Preparer::Idle, "url", "Ready");
+        is(Preparer::Idle, "another", "peer URL");
     }
 }

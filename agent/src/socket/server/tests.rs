@@ -26,7 +26,7 @@ impl FakeLauncher {
                 ended: false,
                 missing: Vec::new(),
                 memory: None,
-                preparer: None,
+                preparer: Preparer::Idle,
             })
             .await;
         launcher
@@ -210,7 +210,7 @@ async fn invalid_lines_are_skipped() {
         ended: false,
         missing: Vec::new(),
         memory: None,
-        preparer: None,
+        preparer: Preparer::Idle,
     };
     launcher.say(hello).await;
     state(&server, |state| state.connected).await;

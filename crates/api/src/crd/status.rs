@@ -34,11 +34,6 @@ pub struct EtcdClusterStatus {
     /// Invalid. See the conditions for details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<String>,
-
-    // A server-side apply fails for a field that the schema lacks, so without it that operator could write no status.
-    /// Not set: use phase. Only the operator of 0.6.0 writes it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub summary: Option<String>,
     /// Machine-readable cause of the current problem, for example Unschedulable or
     /// ImagePullBackOff. Absent if there is no problem. The Degraded, Stalled or
     /// Healing condition has the full message. All reasons are listed in
@@ -215,8 +210,10 @@ pub enum Role {
     Unknown,
 }
 
+// Running clusters keep their agents, and an agent's server-side apply fails as a whole for one field that the schema lacks.
 /// State of a seat (pod ordinal), as reported by its agent.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(extend("x-kubernetes-preserve-unknown-fields" = true))]
 #[serde(rename_all = "camelCase")]
 pub struct SeatStatus {
     /// Name of the seat's pod.
@@ -306,12 +303,6 @@ pub struct SeatStatus {
     /// both. Absent if none is missing, or if the agent does not report this.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_programs: Vec<String>,
-    /// Always true. The operator of 0.6.0 replaces no member without it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub follows_orders: bool,
-    /// Always true. The operator of 0.6.0 starts no rollback without it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub supports_rollback: bool,
 }
 
 impl SeatStatus {

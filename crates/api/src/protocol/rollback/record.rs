@@ -7,7 +7,7 @@
 //! ```
 //!
 //! 1. **Request.** The operator writes a [`Request`] to [`REQUEST`], and its ID to the StatefulSet's annotation [`HINT`],
-//!    because agents watch only the StatefulSet. It does so only if every seat reports `supportsRollback`. The seat must be a
+//!    because agents watch only the StatefulSet. The seat must be a
 //!    wanted voter, at best the lowest. Both stay until the progress is `Done` or `Failed`.
 //! 2. **Stage.** That seat's agent opens `SNAPSHOT_PORT` and takes a snapshot at [`Request::path`], with the `GET` and `PUT` of a
 //!    restore, while etcd serves. A rejected upload is reported to its sender only, and can be repeated. There is no progress yet.

@@ -69,7 +69,7 @@ async fn upgrade(cx: &Ctx) -> Result<()> {
 
     for (cluster, size) in &clusters {
         let status = settled(cluster, *size).await?;
-        ensure!(status["summary"].is_null() && status["phase"] == "Ready", "{status}");
+        ensure!(status["phase"] == "Ready", "{status}");
         cx.step(
             cluster
                 .says("AgentsOutdated", "spec.agent.update: Rolling", secs(20))
