@@ -7,13 +7,14 @@ use super::shell::{Shell, code};
 use crate::bed::Bed;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::application::Application;
 use crate::scenarios::shared::backups::{SECRET_KEY, authority, keys, run_schedule, secret};
 use crate::wait::secs;
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
     Main,
     "manual-production",
-    "the production manifest gives a cluster with a user and backups, and a rebuild from the exported Secrets keeps the credentials",
+    "the production manifest gives a cluster with a user and backups, and after its rebuild a client from before reads the data from before",
     production
 )
 .within(600)
@@ -27,16 +28,11 @@ const CREDENTIALS: &str =
 
 async fn production(cx: &Ctx) -> Result<()> {
     let shell = Shell::new(cx, &[]).await?;
-    let endpoint = Bed::find()?.call(&["s3", "up"]).await?;
-    let store = json!({
-        "AWS_ACCESS_KEY_ID": "muster", "AWS_SECRET_ACCESS_KEY": SECRET_KEY, "AWS_ENDPOINT": endpoint,
-        // The gateway's only region. The Secret takes precedence over the settings.
-        "AWS_REGION": "us-east-1", "ca.crt": authority(cx).await?,
-    });
-    secret(cx, "store-credentials", &store).await?;
-    let (_, recipient) = keys(cx).await?;
+    store_credentials(cx).await?;
+    let (identity, recipient) = keys(cx).await?;
+    let bucket = format!("backups/{}", cx.namespace);
     let manifest = code(cx, PAGE, "kind: EtcdCluster")?
-        .replace("BUCKET", &format!("backups/{}", cx.namespace))
+        .replace("BUCKET", &bucket)
         .replace("RECIPIENT", &recipient);
     let kubectl = cx.kubectl.clone();
     cx.at_end(UNPROTECT, async move { kubectl.run_line(UNPROTECT).await.map(drop) });
@@ -45,20 +41,55 @@ async fn production(cx: &Ctx) -> Result<()> {
     shell
         .run("kubectl wait etcdcluster/etcd --for=condition=Archiving --timeout=2m")
         .await?;
+    let client = Application::of(&cx.cluster("etcd"), "etcd-user-shop").await?;
+    client.put("/shop/saved").await?;
     run_schedule(cx, "nightly", "now").await?;
+    client.put("/shop/later").await?;
     let before = shell.run_quietly(CREDENTIALS).await?;
     shell.run(&code(cx, PAGE, "kubectl get secrets")?).await?;
 
     cx.kubectl.run_line(UNPROTECT).await?;
-    let delete = "kubectl delete etcdbackupschedule/nightly etcdcluster/etcd
+    let delete = "kubectl delete etcdbackupschedule/nightly --cascade=foreground
+        kubectl delete etcdcluster/etcd
         kubectl delete pvc,configmap,secret --selector etcd.etcd.io/cluster=etcd";
     shell.run(delete).await?;
     cx.watch.given_up("etcd");
+
+    let restore = code(cx, PAGE, "bootstrap:")?
+        .replace("BUCKET", &bucket)
+        .replace("NAMESPACE", &cx.namespace);
+    // The block is indented by three spaces on the page, and the spec's fields by two.
+    let restore = restore.replace("\n ", "\n");
+    let rebuilt = manifest.replacen("\nspec:\n", &format!("\nspec:\n  {}\n", restore.trim()), 1);
+    decrypt(cx, &shell, &identity).await?;
     shell.run(&code(cx, PAGE, "kubectl create -f")?).await?;
+    apply(cx, &shell, &rebuilt).await?;
     apply(cx, &shell, &manifest).await?;
+    shell.run(&code(cx, PAGE, "kubectl delete secret")?).await?;
     let after = shell.run_quietly(CREDENTIALS).await?;
     ensure!(after == before, "the rebuilt cluster has other credentials");
+    for key in ["/shop/saved", "/shop/later"] {
+        ensure!(client.finds(key).await?, "{key} is lost");
+    }
     Ok(())
+}
+
+/// Creates the Secret `store-credentials` for the test cluster's S3 gateway.
+pub(super) async fn store_credentials(cx: &Ctx) -> Result<()> {
+    let endpoint = Bed::find()?.call(&["s3", "up"]).await?;
+    let store = json!({
+        "AWS_ACCESS_KEY_ID": "muster", "AWS_SECRET_ACCESS_KEY": SECRET_KEY, "AWS_ENDPOINT": endpoint,
+        // The gateway's only region. The Secret takes precedence over the settings.
+        "AWS_REGION": "us-east-1", "ca.crt": authority(cx).await?,
+    });
+    secret(cx, "store-credentials", &store).await
+}
+
+/// Creates the Secret `identity` as the manual says.
+pub(super) async fn decrypt(cx: &Ctx, shell: &Shell<'_>, identity: &str) -> Result<()> {
+    shell.run_quietly(&format!("echo {identity} >identity.txt")).await?;
+    let copy = code(cx, "guides/backup-stores.md", "identity.txt")?;
+    shell.run(&copy).await.map(drop)
 }
 
 /// Applies the manifest, which must raise no warning, and waits for the cluster and its user.

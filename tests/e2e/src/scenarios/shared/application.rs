@@ -64,8 +64,11 @@ impl<'a> Application<'a> {
     }
 
     pub(crate) async fn get(&self, key: &str) -> Result<()> {
-        self.connect().await?.get(key, None).await?;
-        Ok(())
+        self.finds(key).await.map(drop)
+    }
+
+    pub(crate) async fn finds(&self, key: &str) -> Result<bool> {
+        Ok(self.connect().await?.get(key, None).await?.count() > 0)
     }
 
     /// Reads a short key with a `range_end` that is present but empty, which client libraries leave out. Returns the raw response.
