@@ -1,20 +1,23 @@
 //! The etcd chart with certificates that its user makes by hand, with OpenSSL.
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
+use muster_api::Reason;
 
+use super::chart_certificates::MOUNT_SECONDS;
 use super::shell::{CHART_GUIDE, Shell, code};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::false_alarms;
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::wait::secs;
+use crate::wait::{holds, secs, until};
 
-pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
-    Hard,
-    "chart-brought-certificates",
-    "the refusal of Bitnami's auth.client.existingSecret leads to settings with which that client gets in",
-    brought
-)
-.needs(&[Tool::Helm])];
+#[rustfmt::skip]
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(Hard, "chart-brought-certificates", "the refusal of Bitnami's auth.client.existingSecret leads to settings with which that client gets in", brought).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-faulty-ca", "a renewed CA without CA:TRUE is named, and a single member keeps serving", faulty_ca).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-corrected-ca", "a member of three that has started with such a CA returns with its ephemeral data once ca.crt is corrected", corrected_for_three).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-corrected-ca-single", "the same with a single member", corrected_for_one).needs(&[Tool::Helm]).within(600),
+];
 
 const INSTALL: &str = "helm install etcd deploy/etcd-chart --wait";
 /// Defines `issue SECRET COMMON_NAME [EXTENSION]`, and creates the CA and a client's Secret if they do not exist.
@@ -64,4 +67,81 @@ async fn brought(cx: &Ctx) -> Result<()> {
     let (_, settings) = settings.context("no settings are offered")?;
     shell.run(&format!("{install} --set {settings}")).await?;
     filled(cx, 3).await?.check_data("before").await
+}
+
+/// Installs a release without persistence, and writes to it.
+async fn with_own_ca(cx: &Ctx, size: u32) -> Result<(Shell<'_>, Cluster<'_>)> {
+    let shell = issue_certificates(cx).await?;
+    let names = ["server", "peer", "agent"].map(|holder| format!("tls.secretNames.{holder}=etcd-{holder}"));
+    let values = format!(
+        "replicaCount={size},persistence.enabled=false,tls.mode=Secrets,{}",
+        names.join(",")
+    );
+    shell.run(&format!("{INSTALL} --set {values}")).await?;
+    cx.causes(Reason::CertificateUnusable);
+    Ok((shell, filled(cx, size).await?))
+}
+
+/// Renews the CA with its key and this extension, and has the kubelet mount it at once.
+async fn renew_ca(shell: &Shell<'_>, days: u32, extension: &str) -> Result<()> {
+    let script = format!(
+        r#"openssl req -new -key ca.key -subj /CN=company |
+          openssl x509 -req -signkey ca.key -days {days} -extfile <(echo {extension}) -out ca.crt
+        kubectl patch secret etcd-server etcd-peer etcd-agent -p "$(jq -n --rawfile ca ca.crt '{{stringData: {{"ca.crt": $ca}}}}')"
+        sleep 1
+        kubectl annotate pods --selector etcd.etcd.io/cluster=etcd --overwrite renewed={days}"#
+    );
+    shell.run(&script).await.map(drop)
+}
+
+const FAULTY: &str = "subjectKeyIdentifier=hash";
+
+async fn faulty_ca(cx: &Ctx) -> Result<()> {
+    let (shell, cluster) = with_own_ca(cx, 1).await?;
+    renew_ca(&shell, 60, FAULTY).await?;
+    holds("new clients to get in", secs(45), async || {
+        cluster.check_data("before").await
+    })
+    .await?;
+    let notes = false_alarms::recorded(cx, Reason::CertificateUnusable).await?;
+    cx.note(notes.concat());
+    ensure!(notes.iter().any(|note| note.contains("CA:TRUE")), "{notes:?}");
+    Ok(())
+}
+
+async fn corrected_for_three(cx: &Ctx) -> Result<()> {
+    corrected(cx, 3).await
+}
+
+async fn corrected_for_one(cx: &Ctx) -> Result<()> {
+    corrected(cx, 1).await
+}
+
+async fn corrected(cx: &Ctx, size: u32) -> Result<()> {
+    let (shell, cluster) = with_own_ca(cx, size).await?;
+    let (before, pods) = (cluster.converged(size, secs(30)).await?, cluster.uids().await?);
+    renew_ca(&shell, 60, FAULTY).await?;
+    tokio::time::sleep(secs(5)).await;
+    cx.fault(&format!("kill {} etcd", cluster.path(0))).await?;
+    holds("the restarted member to refuse clients", secs(25), async || {
+        ensure!(cluster.check_data("before").await.is_err(), "it serves");
+        Ok(())
+    })
+    .await?;
+    renew_ca(&shell, 90, "basicConstraints=CA:TRUE").await?;
+    let began = std::time::Instant::now();
+    until("the data", secs(MOUNT_SECONDS), async || {
+        cluster.check_data("before").await
+    })
+    .await?;
+    cx.note(format!(
+        "all members serve {:.0?} after the correction",
+        began.elapsed()
+    ));
+    let after = cluster.converged(size, secs(120)).await?;
+    ensure!(
+        after == before && cluster.uids().await? == pods,
+        "a member or a pod was replaced"
+    );
+    Ok(())
 }

@@ -32,7 +32,7 @@ mod pod_start_errors;
 mod production;
 mod rbac;
 mod self_check;
-mod shell;
+pub(super) mod shell;
 mod spec_additions;
 mod value_formats;
 

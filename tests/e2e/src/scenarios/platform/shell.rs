@@ -24,7 +24,7 @@ pub(super) fn read_page(cx: &Ctx, name: &str) -> Result<String> {
 }
 
 /// The first code on a page that has these words.
-pub(super) fn code(cx: &Ctx, name: &str, words: &str) -> Result<String> {
+pub(crate) fn code(cx: &Ctx, name: &str, words: &str) -> Result<String> {
     let text = read_page(cx, name)?;
     let found = page::code(&text, words).with_context(|| format!("{name} has no code with {words:?}"))?;
     Ok(found.to_owned())
@@ -36,7 +36,7 @@ pub(super) fn manifest(cx: &Ctx, words: &str) -> Result<Value> {
 }
 
 /// A shell in a clone, with the plugin installed, and with kubectl and flux set to the scenario's namespace.
-pub(super) struct Shell<'a> {
+pub(crate) struct Shell<'a> {
     cx: &'a Ctx,
     folder: PathBuf,
     path: OsString,
@@ -44,7 +44,7 @@ pub(super) struct Shell<'a> {
 
 impl<'a> Shell<'a> {
     /// `programs` are installed too.
-    pub(super) async fn new(cx: &'a Ctx, programs: &[PathBuf]) -> Result<Self> {
+    pub(crate) async fn new(cx: &'a Ctx, programs: &[PathBuf]) -> Result<Self> {
         let folder = cx.scratch("shell")?;
         std::os::unix::fs::symlink(cx.world.bed.root().join("deploy"), folder.join("deploy"))?;
         fs::copy(
@@ -61,7 +61,7 @@ impl<'a> Shell<'a> {
     }
 
     /// Runs a script that must succeed, and returns what it has printed.
-    pub(super) async fn run(&self, script: &str) -> Result<String> {
+    pub(crate) async fn run(&self, script: &str) -> Result<String> {
         self.cx.step(script.lines().next().unwrap_or_default());
         self.run_quietly(script).await
     }

@@ -14,6 +14,7 @@ mod lost_volumes;
 mod other_data;
 mod pvc_retention;
 mod quota_and_defragmentation;
+mod repairs;
 mod returned_volumes;
 mod uneven_copies;
 mod uneven_values;
@@ -29,6 +30,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     returned_volumes::SCENARIOS,
     uneven_copies::SCENARIOS,
     other_data::SCENARIOS,
+    repairs::SCENARIOS,
     quota_and_defragmentation::SCENARIOS,
     early_compaction::SCENARIOS,
     full_database::SCENARIOS,

@@ -36,7 +36,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 
 const KEY: &str = "paid";
 const RIGHT: &str = "a thousand and one";
-const ODD: &str = "a thousand and two";
+pub(super) const ODD: &str = "a thousand and two";
 /// A login is an entry without a revision. Two of them among seat 0's own entries would make all revisions equal.
 const NO_OPS_WITH_LOGINS: u32 = 30;
 
@@ -195,7 +195,10 @@ async fn in_chart(cx: &Ctx) -> Result<()> {
         let doctor = plugin.run("doctor etcd").await?;
         let found = String::from_utf8_lossy(&doctor.stdout);
         ensure!(doctor.status.code() == Some(3), "{doctor:?}");
-        ensure!(found.matches("Warning").count() == 1 && found.contains("archive/1-differs"), "{found}");
+        ensure!(
+            found.matches("Warning").count() == 1 && found.contains("archive/1-differs"),
+            "{found}"
+        );
         Ok(())
     })
     .await
@@ -233,7 +236,12 @@ async fn reported_in_chart(cx: &Ctx) -> Result<()> {
 /// Restores copies of which the `odd` ones have other writes in the same term, and starts the `sound` ones. Seat 0 is among the former.
 ///
 /// The sound members begin with two entries that take no revision, so the others are two revisions ahead. `no_ops` more widen that gap.
-async fn restore_uneven<'a>(cluster: Cluster<'a>, odd: &[u32], sound: &[u32], no_ops: u32) -> Result<Copies<'a>> {
+pub(super) async fn restore_uneven<'a>(
+    cluster: Cluster<'a>,
+    odd: &[u32],
+    sound: &[u32],
+    no_ops: u32,
+) -> Result<Copies<'a>> {
     let cx = cluster.cx;
     let copies = Copies::new(cluster, u32::try_from(odd.len() + sound.len())?)?;
     let (&newest, older) = sound.split_first().context("no sound seat")?;
@@ -281,7 +289,12 @@ async fn falsified<'a>(cluster: Cluster<'a>, values: &[&str]) -> Result<Copies<'
     Ok(copies)
 }
 
-async fn start_and_heal(cluster: &Cluster<'_>, copies: &Copies<'_>, before: &Settled, odd: &[u32]) -> Result<Settled> {
+pub(super) async fn start_and_heal(
+    cluster: &Cluster<'_>,
+    copies: &Copies<'_>,
+    before: &Settled,
+    odd: &[u32],
+) -> Result<Settled> {
     futures::future::try_join_all(odd.iter().map(|seat| start(cluster, *seat))).await?;
     healed(cluster, copies, before, odd).await
 }
@@ -309,8 +322,12 @@ async fn healed(cluster: &Cluster<'_>, copies: &Copies<'_>, before: &Settled, od
         let script = format!(r#"grep -q '{ODD}' "$1/archive/1-differs/data/member/snap/db""#);
         copies.on_volume(*seat, &script).await?;
     }
-    let events = cx.kubectl.run_line("get events -o jsonpath={.items[*].message}").await?;
-    ensure!(!events.contains("muster replace"), "an Event advises a replacement: {events}");
+    let events = cx
+        .kubectl
+        .run_line("get events -o jsonpath={.items[*].message}")
+        .await?;
+    let command = format!("muster replace {}", cluster.name());
+    ensure!(!events.contains(&command), "an Event advises a replacement: {events}");
     Ok(after)
 }
 
@@ -358,7 +375,7 @@ async fn reading<T>(cluster: &Cluster<'_>, work: impl Future<Output = Result<T>>
     result
 }
 
-async fn value_at(address: &str) -> Result<String> {
+pub(super) async fn value_at(address: &str) -> Result<String> {
     let response = etcd::connect(address).await?.get(KEY, None).await?;
     Ok(response
         .kvs()
