@@ -8,6 +8,7 @@
 //! `stored/chart-store` is the PVC to which a release of its etcd chart saved snapshots. If that release was restored in between,
 //! `stored/pin.txt` has its source. `stored/recovering-configmap.json` is the birth record of a recovery that has begun,
 //! and `stored/outage-configmap.json` one with quorum checks. `stored/kept-secret.json` is the Secret of that chart release's password.
+//! `stored/archive` is from a volume whose member has set other data aside, without etcd's own files.
 //! `tests/deploy/chart/released_test.go` writes and checks the fixtures of the charts.
 
 #![allow(clippy::missing_panics_doc, reason = "these functions are assertions")]

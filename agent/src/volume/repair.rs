@@ -21,6 +21,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_released_archive_has_its_time() {
+        for archives in muster_test_compatibility::paths("stored/archive") {
+            let repair = last_repair(archives.parent().unwrap()).unwrap();
+            let why = muster_test_compatibility::read(&archives.with_file_name(repair.directory).join("why.txt"));
+            assert!(why.starts_with(&repair.at.unwrap().to_string()), "{why}");
+        }
+    }
+
+    #[test]
     fn only_corrupt_and_differing_data_count_as_a_repair() {
         let root = tempfile::tempdir().unwrap();
         let found_with = |name: &str| {
