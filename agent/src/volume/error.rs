@@ -60,7 +60,7 @@ pub enum VolumeError {
     /// The identity file exists but is invalid.
     #[error(
         "{path} is not a valid identity file: {why}. Nothing was changed. Restore the file or, to discard this \
-         seat's data, delete the PVC and the pod; the seat then rejoins with an empty volume",
+         seat's data, use kubectl muster replace; the seat then rejoins with an empty volume",
         path = path.display()
     )]
     Identity {

@@ -199,7 +199,7 @@ fn an_invalid_identity_is_unchanged_and_the_error_suggests_a_fix() {
         assert!(matches!(error, VolumeError::Identity { .. }), "{error}");
         let sentence = error.to_string();
         assert!(sentence.contains("identity.json"), "{sentence}");
-        assert!(sentence.contains("delete the PVC"), "{sentence}");
+        assert!(sentence.contains("kubectl muster replace"), "{sentence}");
         assert_eq!(fs::read_to_string(path(root.path())).unwrap(), text);
     }
 }
