@@ -5,8 +5,8 @@
 # `make images` builds all three. Where the host can compile the programs, it passes them as the context, with PROGRAMS=prebuilt.
 
 # rust-toolchain.toml decides the compiler. An image with that version saves its download.
-ARG RUST_IMAGE=docker.io/library/rust:1.95.0-bookworm
-ARG GO_IMAGE=docker.io/library/golang:1.26-bookworm
+ARG RUST_IMAGE=docker.io/library/rust:1.100.1-bookworm
+ARG GO_IMAGE=docker.io/library/golang:1.27-bookworm
 ARG PROGRAMS
 # The images whose programs are compiled.
 ARG PARTS="agent operator backup"

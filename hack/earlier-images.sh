@@ -22,12 +22,14 @@ if [[ ! -f $built/version ]]; then
 	mkdir -p "$tree"
 	# With the present time, so that cargo takes nothing of another commit for up to date.
 	git archive "$commit" | tar --extract --touch --directory "$tree"
+	# The Rust of this work tree builds it, so that no other has to be installed.
+	rm "$tree/rust-toolchain.toml"
 	sed -i "0,/^version = \"$version\"$/s//version = \"$release\"/" "$tree/Cargo.toml"
 	# The workspace's own packages have it in the lock file, too.
 	sed -i "/^name = \"muster-/{n;s/\"$version\"/\"$release\"/}" "$tree/Cargo.lock"
 	# The trees share compiled dependencies. The earlier programs stay out of target/debug, where tests and images would pick them up.
 	export CARGO_BUILD_BUILD_DIR=$ROOT/target CARGO_TARGET_DIR=$tree/target
-	[[ ! -f $tree/images/link-static.sh ]] || sed -i 's|{argument%/deps}|CARGO_TARGET_DIR/debug|' "$tree/images/link-static.sh"
+	[[ ! -f $tree/images/link-static.sh ]] || sed -i 's|{argument%/[^}]*}|CARGO_TARGET_DIR/debug|' "$tree/images/link-static.sh"
 	(cd "$tree" && REGISTRY=registry.invalid/muster images/build.sh >&2)
 	mv "$tree/deploy" "$tree/out/images/"
 	echo "$release" >"$tree/out/images/version"

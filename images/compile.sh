@@ -22,7 +22,7 @@ link_test_builds() {
 	[[ -z $FOREIGN ]] || die "PROFILE=dev builds only for this machine: use PROFILE=demo for $PLATFORM"
 	for program in "$@"; do
 		# Cargo does not notice a wrapper, but it links a program again whose file is missing.
-		[[ ! -f $built/$program || $(file_of "$program") -nt $built/$program ]] || find "$built/deps" -samefile "$built/$program" -delete
+		[[ ! -f $built/$program || $(file_of "$program") -nt $built/$program ]] || find "$built/build" -samefile "$built/$program" -delete
 	done
 	STATIC_PROGRAMS=$* RUSTC_WRAPPER=$ROOT/images/link-static.sh cargo build --locked --workspace "${@/#/--bin=}"
 }

@@ -11,7 +11,7 @@ programs=${STATIC_PROGRAMS:-muster-agent muster-launcher muster-operator muster-
 again=()
 for argument in "$@"; do
 	case ${previous:-}:$argument in
-	--out-dir:*) argument=${argument%/deps}/static && mkdir -p "$argument" ;;
+	--out-dir:*) argument=${argument%/build/*}/static && mkdir -p "$argument" ;;
 	-C:extra-filename=*) argument=extra-filename= ;;
 	-C:incremental=*) argument+=/static ;;
 	esac

@@ -17,7 +17,6 @@ const USAGE: u8 = 2;
 const NOT_FOUND: u8 = 127;
 
 /// Runs the `muster-launcher` subcommand that the command line names.
-#[must_use]
 pub fn run_launcher() -> ExitCode {
     let variable = |name: &str| std::env::var(name).unwrap_or_default();
     let format = match variable("MUSTER_LOG_FORMAT").as_str() {

@@ -60,7 +60,7 @@ impl Vitals {
 /// The address cannot be bound.
 pub(crate) async fn serve(address: SocketAddr, vitals: Arc<Vitals>) -> std::io::Result<Infallible> {
     let listener = TcpListener::bind(address).await?;
-    Ok(muster_http::serve(listener, move |path| answer(path, &vitals)).await)
+    muster_http::serve(listener, move |path| answer(path, &vitals)).await
 }
 
 fn answer(path: &str, vitals: &Vitals) -> Answer {

@@ -343,7 +343,7 @@ mod tests {
         for (at, leader, members, since) in steps {
             let before = view(&observed);
             observed.local = Reading::saw(Time(at), led_by(leader));
-            observed.local_list = Some(list.clone()).filter(|_| members);
+            observed.local_list = members.then(|| list.clone());
             note_view(&mut observed, &before, Time(at));
             assert_eq!(observed.view_since, Some(Time(since)));
         }

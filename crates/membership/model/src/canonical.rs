@@ -4,7 +4,7 @@ use muster_membership::Action;
 
 use crate::etcd;
 use crate::intern::Pools;
-use crate::state::{Grounds, Id, Order, Pending, SEATS, State};
+use crate::state::{Grounds, Id, Order, Pending, State};
 
 impl State {
     /// The members that any part of the state still refers to.
@@ -27,8 +27,7 @@ impl State {
     /// Renumbers the members, and clears all state that can no longer be observed.
     pub fn canonical(&mut self, pools: &mut Pools) {
         let members = pools.configs.mentions(self.config);
-        for i in 0..SEATS {
-            let seat = &mut self.seats[i];
+        for seat in &mut self.seats {
             seat.stalled &= seat.running;
             seat.first_start &= seat.stalled;
             if !seat.running {
@@ -36,7 +35,7 @@ impl State {
             }
             let memory = seat.memory;
             if pools.memories.mentions(memory) & !members != 0 {
-                self.seats[i].memory = pools.memories.keep(memory, members);
+                seat.memory = pools.memories.keep(memory, members);
             }
         }
         for order in self.orders() {

@@ -56,8 +56,7 @@ pub fn state(model: &Model, s: &State) -> String {
         Record::Returned(_) => parts.push("record claimed, and given back".into()),
         Record::Formed { .. } => {}
     }
-    for i in 0..model.settings.seats {
-        let seat = &s.seats[i];
+    for (i, seat) in s.seats.iter().enumerate().take(model.settings.seats) {
         match seat.pod {
             Pod::Ending => parts.push(format!("pod {i} is ending")),
             Pod::Restarting => parts.push(format!("pod {i}'s hook waits")),

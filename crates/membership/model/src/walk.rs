@@ -124,7 +124,7 @@ impl Walker {
             Ending::Converged => {
                 self.walked.converged += 1;
                 let formed = matches!(end.record, Record::Formed { .. });
-                return Some(end).filter(|_| formed);
+                return formed.then_some(end);
             }
             Ending::Excused(_) => self.walked.excused += 1,
             Ending::Stuck(broken) => self.walked.trace = Some(Trace { start, moves, broken }),

@@ -27,8 +27,10 @@ pub(super) async fn run(state: Arc<ControllerState>, changes: UnboundedSender<Ob
         sleep_until(next).await;
         next = Instant::now() + ROUND;
         for cluster in state.cache.running_with_tls() {
-            // This fails only when the controller is shutting down.
-            _ = check(&state, &cluster).await.map(|key| changes.unbounded_send(key));
+            if let Some(key) = check(&state, &cluster).await {
+                // This fails only when the controller is shutting down.
+                _ = changes.unbounded_send(key);
+            }
         }
     }
 }

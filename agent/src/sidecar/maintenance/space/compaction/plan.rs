@@ -221,7 +221,8 @@ impl Compactor {
             bytes_per_revision: self.history.bytes_per_revision(),
             empties: revision == self.history.revision(),
         };
-        self.gain.attempt = Some(attempt).filter(|_| !self.usage.full && !self.survey.busy);
+        let is_hindered = self.usage.full || self.survey.busy;
+        self.gain.attempt = if is_hindered { None } else { Some(attempt) };
         self.history.compact(revision);
         let kept = self.history.age(self.now);
         self.last = Some(Compacted { at: now, kept });
