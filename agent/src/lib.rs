@@ -44,7 +44,6 @@ pub use launcher::program::run_launcher;
 use process::{logs, runtime};
 
 /// Runs the `muster-agent` subcommand in `options`.
-#[must_use]
 pub fn run(options: Options) -> ExitCode {
     logs::install(&options.log, options.log_format);
     logs::exit_code(start(options))
@@ -63,24 +62,18 @@ async fn run_command(command: Command) -> anyhow::Result<ExitCode> {
     match command {
         Command::Serve => {}
         Command::ServeWorker(config) => {
-            use_ring()?;
+            muster_http::crypto::install();
             sidecar::run::run(*config).await?;
         }
         Command::CheckUpgrade(check) => {
-            use_ring()?;
+            muster_http::crypto::install();
             return check.run().await;
         }
         Command::CheckPassword(test) => {
-            use_ring()?;
+            muster_http::crypto::install();
             test.run().await?;
         }
         Command::Install { target } => sidecar::install::install(&target)?,
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Installs ring as the crypto provider for all TLS connections.
-fn use_ring() -> anyhow::Result<()> {
-    let installed = rustls::crypto::ring::default_provider().install_default();
-    installed.map_err(|_| anyhow::anyhow!("a TLS provider is already installed"))
 }

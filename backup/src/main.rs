@@ -63,8 +63,7 @@ fn main() -> ExitCode {
 }
 
 fn start(options: Invocation) -> Result<(), BackupError> {
-    let ring = rustls::crypto::ring::default_provider().install_default();
-    ring.map_err(|_| unusable(io::Error::other("a TLS provider is already installed")))?;
+    muster_http::crypto::install();
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

@@ -10,9 +10,7 @@ async fn main() -> anyhow::Result<()> {
     match Arguments::parse().command {
         Task::Run(settings) => {
             logs::install(settings.log_format, &settings.log);
-            rustls::crypto::ring::default_provider()
-                .install_default()
-                .map_err(|_| anyhow::anyhow!("a TLS provider is already installed"))?;
+            muster_http::crypto::install();
             run::run(settings).await
         }
         Task::Generate(request) => generate::run(&request),

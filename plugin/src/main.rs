@@ -35,8 +35,7 @@ mod view;
 /// One thread is enough, because the plugin mostly waits for the API server.
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
-    // This fails only if a provider is already installed, which is impossible at startup.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    muster_http::crypto::install();
     let code = match interrupt::unless_interrupted(cli::run()).await {
         Ok(code) => code,
         Err(error) => output::failure(&error),

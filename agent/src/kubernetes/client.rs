@@ -117,7 +117,7 @@ impl Connector {
                 trusted.add(authority?)?;
             }
         }
-        let config = ClientConfig::builder().with_root_certificates(trusted);
+        let config = muster_http::crypto::client().with_root_certificates(trusted);
         Ok(config.with_no_client_auth())
     }
 }
@@ -238,7 +238,7 @@ mod tests {
         let own = CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
         let own = own.signed_by(&key, &authority).unwrap();
         let key = PrivateKeyDer::from_pem_slice(key.serialize_pem().as_bytes()).unwrap();
-        let server = rustls::ServerConfig::builder().with_no_client_auth();
+        let server = muster_http::crypto::server().with_no_client_auth();
         (
             authority.pem(),
             server.with_single_cert(vec![own.der().clone()], key).unwrap(),
@@ -264,7 +264,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_rotated_token_and_ca_take_effect() {
-        _ = crate::use_ring();
+        muster_http::crypto::install();
         let folder = tempfile::tempdir().unwrap();
         let file = |name: &str| folder.path().join(name);
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -285,7 +285,7 @@ mod tests {
 
     #[tokio::test]
     async fn only_agents_of_one_cluster_can_talk() {
-        _ = crate::use_ring();
+        muster_http::crypto::install();
         let (own, other) = (authority(), authority());
         let (_a, here) = folder(&own, &own);
         let (_b, stranger) = folder(&other, &own);
@@ -300,7 +300,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_renewed_certificate_is_used_for_the_next_connection() {
-        _ = crate::use_ring();
+        muster_http::crypto::install();
         let (own, other) = (authority(), authority());
         let (dir, here) = folder(&own, &own);
         let (renewed, there) = folder(&other, &other);
@@ -312,7 +312,7 @@ mod tests {
 
     #[tokio::test]
     async fn plaintext_is_used_only_if_tls_is_optional_and_the_server_lacks_it() {
-        _ = crate::use_ring();
+        muster_http::crypto::install();
         let own = authority();
         let (_dir, strict) = folder(&own, &own);
         let between = strict.clone().optional();

@@ -13,7 +13,6 @@ use std::time::Duration;
 
 use muster_api::protocol::names::Certificate;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
@@ -223,7 +222,8 @@ fn handshake(
 ) -> Result<(), CertificateError> {
     let mut cas = RootCertStore::empty();
     cas.add_parsable_certificates(trusted);
-    let (provider, now) = (Arc::new(default_provider()), UnixTime::since_unix_epoch(now));
+    let provider = muster_http::crypto::provider();
+    let now = UnixTime::since_unix_epoch(now);
     let verified = if shown == Certificate::Agent {
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(cas), provider).build();
         // It refuses only an empty set of CAs.

@@ -6,9 +6,9 @@ use std::time::Duration;
 use object_store::client::{HttpClient, HttpConnector};
 use object_store::{ClientConfigKey, ClientOptions};
 use reqwest::ClientBuilder;
+use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
-use rustls::{ClientConfig, RootCertStore};
 
 use super::settings::{AUTHORITIES, Setting, StoreSettings};
 use super::{endpoint, proxy};
@@ -58,7 +58,7 @@ impl StoreConnector {
             .transpose()?;
         // Otherwise a store could redirect a snapshot to plain HTTP.
         let https_only = !is_allowed.unwrap_or_else(|| emulator == Some(true) || endpoint::is_plain(settings));
-        let mut tls = ClientConfig::builder()
+        let mut tls = muster_http::crypto::client()
             .with_root_certificates(roots(settings, folder)?)
             .with_no_client_auth();
         let plain = |tls| {

@@ -162,7 +162,7 @@ where
     S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible, Future: Send> + Clone + Send + 'static,
     B: Body<Data = Bytes, Error = Infallible> + Send + 'static,
 {
-    _ = rustls::crypto::ring::default_provider().install_default();
+    muster_http::crypto::install();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let settings = tempfile::tempdir().unwrap();
     let endpoint = format!("http://{}", listener.local_addr().unwrap());

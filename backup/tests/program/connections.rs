@@ -85,11 +85,7 @@ async fn plain_http_is_refused_if_the_settings_forbid_it() {
 async fn redirecting_to(target: String) -> (String, String) {
     let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let key = rustls::pki_types::PrivatePkcs8KeyDer::from(own.signing_key.serialize_der());
-    let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-    let config = config
-        .with_safe_default_protocol_versions()
-        .unwrap()
-        .with_no_client_auth();
+    let config = muster_http::crypto::server().with_no_client_auth();
     let config = config
         .with_single_cert(vec![own.cert.der().clone()], key.into())
         .unwrap();

@@ -16,6 +16,8 @@ use rustls::{
     SignatureScheme,
 };
 
+use crate::crypto;
+
 /// The SAN that marks the certificate of a declared user. No connection comes from this address, so etcd's peer port
 /// rejects the certificate even where it checks no common name. cert-manager also requires a SAN in a certificate that
 /// has no common name.
@@ -42,7 +44,7 @@ pub fn client_config(folder: &Path) -> io::Result<ClientConfig> {
 /// One of them cannot be used.
 pub fn client_config_of(authorities: &[u8], certificate: &[u8], key: &[u8]) -> io::Result<ClientConfig> {
     let (chain, key) = identity(certificate, key)?;
-    let config = ClientConfig::builder().with_root_certificates(trusted(authorities)?);
+    let config = crypto::client().with_root_certificates(trusted(authorities)?);
     config.with_client_auth_cert(chain, key).map_err(io::Error::other)
 }
 
@@ -54,9 +56,10 @@ pub fn client_config_of(authorities: &[u8], certificate: &[u8], key: &[u8]) -> i
 pub fn server_config(folder: &Path) -> io::Result<ServerConfig> {
     let config = || {
         let (chain, key) = identity(&read(folder, "tls.crt")?, &read(folder, "tls.key")?)?;
-        let verifier = WebPkiClientVerifier::builder(Arc::new(trusted(&read(folder, "ca.crt")?)?)).build();
+        let authorities = Arc::new(trusted(&read(folder, "ca.crt")?)?);
+        let verifier = WebPkiClientVerifier::builder_with_provider(authorities, crypto::provider()).build();
         let verifier = Arc::new(NoUsers(verifier.map_err(io::Error::other)?));
-        let config = ServerConfig::builder().with_client_cert_verifier(verifier);
+        let config = crypto::server().with_client_cert_verifier(verifier);
         config.with_single_cert(chain, key).map_err(io::Error::other)
     };
     config().map_err(|error| in_folder(folder, &error))

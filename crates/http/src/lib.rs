@@ -6,6 +6,7 @@
 
 pub mod client;
 pub mod credentials;
+pub mod crypto;
 
 use std::collections::VecDeque;
 use std::convert::Infallible;

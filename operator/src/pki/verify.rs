@@ -9,7 +9,6 @@ use k8s_openapi::jiff::Timestamp;
 use muster_api::digest;
 use muster_api::protocol::names::Certificate;
 use rustls::RootCertStore;
-use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
@@ -217,7 +216,7 @@ fn chains_to(anchor: &TrustedCa, leaf: &CertificateDer<'_>, path: &[CertificateD
     let then = u64::try_from(then.as_second()).unwrap_or(0);
     let then = UnixTime::since_unix_epoch(Duration::from_secs(then));
     roots(anchor).is_some_and(|roots| {
-        let provider = Arc::new(ring::default_provider());
+        let provider = muster_http::crypto::provider();
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider).build();
         verifier.is_ok_and(|verifier| verifier.verify_client_cert(leaf, path, then).is_ok())
     })
@@ -244,7 +243,7 @@ fn pair(certificate: &str, key: &str) -> Option<Vec<CertificateDer<'static>>> {
     if chain.is_empty() || chain.len() > LONGEST_CHAIN {
         return None;
     }
-    CertifiedKey::from_der(chain.clone(), key, &ring::default_provider()).ok()?;
+    CertifiedKey::from_der(chain.clone(), key, &muster_http::crypto::provider()).ok()?;
     Some(chain)
 }
 

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::ByteString;
 use muster_test_support::authority::TestAuthority;
-use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::{Value, json};
@@ -39,7 +38,7 @@ impl Injector {
         cx.step("a webhook changes the namespace's new pods");
         let authority = TestAuthority::new()?;
         let signed = authority.sign("injector", vec!["127.0.0.1".to_owned()])?;
-        let tls = ServerConfig::builder().with_no_client_auth().with_single_cert(
+        let tls = muster_http::crypto::server().with_no_client_auth().with_single_cert(
             vec![CertificateDer::from_pem_slice(signed.certificate.as_bytes())?],
             PrivateKeyDer::from_pem_slice(signed.key.as_bytes())?,
         )?;

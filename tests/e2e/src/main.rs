@@ -56,9 +56,7 @@ use muster_test_support::{etcd, wait};
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
-    if rustls::crypto::ring::default_provider().install_default().is_err() {
-        eprintln!("a TLS provider was already installed");
-    }
+    muster_http::crypto::install();
     match tokio::task::LocalSet::new().run_until(cli::run()).await {
         Ok(code) => code,
         Err(error) => {

@@ -101,9 +101,7 @@ pub(crate) fn enter(names: &[&str]) -> Result<Option<ExitCode>> {
         Part::First => return apart::bury_the_dead().map(Some),
         Part::Run => apart::furnish()?,
     }
-    rustls::crypto::ring::default_provider()
-        .install_default()
-        .map_err(|_| anyhow::anyhow!("a TLS provider was already installed"))?;
+    muster_http::crypto::install();
     Ok(None)
 }
 

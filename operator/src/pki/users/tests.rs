@@ -130,7 +130,7 @@ fn secrets_that_changed_since_their_check_sign_nothing() {
 
 #[test]
 fn the_agents_ports_accept_the_clusters_own_certificates_and_no_users() {
-    _ = rustls::crypto::ring::default_provider().install_default();
+    muster_http::crypto::install();
     let stage = Stage::first();
     let own = &stage.plan.secrets.certificates;
     let folder = std::env::temp_dir().join(format!("muster-user-ports-{}", std::process::id()));

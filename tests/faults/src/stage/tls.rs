@@ -94,14 +94,16 @@ impl Tls {
         let authority = read(Certificate::Agent, "ca.crt")?;
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(&authority)?)?;
-        let verifier = WebPkiClientVerifier::builder(Arc::new(roots.clone())).build()?;
+        let verifier =
+            WebPkiClientVerifier::builder_with_provider(Arc::new(roots.clone()), muster_http::crypto::provider())
+                .build()?;
         // Its names are those of etcd's own certificate, too.
         let (chain, key) = identity(Certificate::Peer)?;
-        let server = ServerConfig::builder()
+        let server = muster_http::crypto::server()
             .with_client_cert_verifier(verifier)
             .with_single_cert(chain, key)?;
         let (chain, key) = identity(Certificate::Agent)?;
-        let client = ClientConfig::builder()
+        let client = muster_http::crypto::client()
             .with_root_certificates(roots)
             .with_client_auth_cert(chain, key)?;
         let own = Identity::from_pem(

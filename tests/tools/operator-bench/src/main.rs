@@ -79,9 +79,7 @@ struct Plan {
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
-    if rustls::crypto::ring::default_provider().install_default().is_err() {
-        bail!("a TLS provider was already installed");
-    }
+    muster_http::crypto::install();
     let plan = Plan::parse();
     let mut terminate = signal(SignalKind::terminate())?;
     // Whatever ends this ends the processes that it has started.

@@ -7,9 +7,9 @@ use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use muster_test_support::http;
+use rustls::RootCertStore;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
-use rustls::{ClientConfig, RootCertStore};
 use serde_json::{Value, json};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -50,7 +50,7 @@ pub(crate) fn connector(authority: &[u8], certificate: Option<&Files>) -> Result
     for authority in CertificateDer::pem_slice_iter(authority) {
         roots.add(authority?)?;
     }
-    let config = ClientConfig::builder().with_root_certificates(roots);
+    let config = muster_http::crypto::client().with_root_certificates(roots);
     let config = match certificate {
         Some(files) => {
             let chain = CertificateDer::pem_slice_iter(&files["tls.crt"]).collect::<Result<_, _>>()?;

@@ -46,7 +46,7 @@ pub(super) struct World {
 
 impl World {
     pub(super) async fn start() -> Self {
-        _ = crate::use_ring();
+        muster_http::crypto::install();
         let dir = tempfile::tempdir().unwrap();
         write_credentials(dir.path());
         let certificates = Certificates::of_folder("127.0.0.1", dir.path());
