@@ -1,6 +1,5 @@
 //! A mock etcd gRPC server whose responses the test supplies.
 
-use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
 
 use http_body_util::{BodyExt, StreamBody};
@@ -54,7 +53,7 @@ impl MockEtcd {
                     paths.lock().unwrap().push(path.clone());
                     async move {
                         _ = request.into_body().collect().await;
-                        Ok::<_, Infallible>(response(&answer(&path)))
+                        Ok::<_, !>(response(&answer(&path)))
                     }
                 });
                 let server = hyper::server::conn::http2::Builder::new(TokioExecutor::new());
@@ -75,7 +74,7 @@ impl MockEtcd {
     }
 }
 
-type Frames = futures::stream::Iter<std::vec::IntoIter<Result<Frame<Bytes>, Infallible>>>;
+type Frames = futures::stream::Iter<std::vec::IntoIter<Result<Frame<Bytes>, !>>>;
 
 fn response(answer: &Answer) -> Response<StreamBody<Frames>> {
     let head = Response::builder().header("content-type", "application/grpc");
@@ -93,7 +92,7 @@ fn response(answer: &Answer) -> Response<StreamBody<Frames>> {
     head.body(StreamBody::new(futures::stream::iter(frames))).unwrap()
 }
 
-fn success(message: &[u8]) -> Vec<Result<Frame<Bytes>, Infallible>> {
+fn success(message: &[u8]) -> Vec<Result<Frame<Bytes>, !>> {
     let mut body = vec![0, 0, 0, 0, u8::try_from(message.len()).unwrap()];
     body.extend(message);
     let trailers = [("grpc-status".parse().unwrap(), "0".parse().unwrap())];

@@ -69,7 +69,7 @@ pub(crate) async fn serve(readiness: watch::Sender<Readiness>, port: u16) {
     tokio::select! {
         () = liveness::watch(readiness.subscribe(), &life, &life_probed) => {}
         () = readiness::poll(readiness, &probed) => {}
-        never = muster_http::serve_in_time(listener, answer) => match never {},
+        never = muster_http::serve_in_time(listener, answer) => never,
     }
 }
 

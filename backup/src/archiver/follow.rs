@@ -1,7 +1,6 @@
 //! Follows etcd with one watch after another, and queues the recorder's segments. The open segment is closed whenever a
 //! watch stops.
 
-use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -169,7 +168,7 @@ impl Follower<'_> {
             since: first.at.instant,
         };
         tokio::select! {
-            never = source::feed(member, start, checkpoints, &ctx.arguments, &ctx.clock, sender) => match never {},
+            never = source::feed(member, start, checkpoints, &ctx.arguments, &ctx.clock, sender) => never,
             Err(end) = self.record(recorder, inputs, &watching) => end,
         }
     }
@@ -180,7 +179,7 @@ impl Follower<'_> {
         recorder: &mut Recorder,
         mut inputs: Receiver<Input>,
         watching: &Watching,
-    ) -> Result<Infallible, End> {
+    ) -> Result<!, End> {
         let ctx = self.ctx;
         let (mut shutdown_at, mut bases) = (None::<Instant>, ctx.progress.borrow().bases);
         loop {

@@ -1,6 +1,5 @@
 //! Finds the revision of a time, for the preview of a rollback.
 
-use std::convert::Infallible;
 use std::time::Instant;
 
 use k8s_openapi::jiff::Timestamp;
@@ -21,7 +20,7 @@ pub(super) struct Lookup {
 }
 
 /// Serves one lookup at a time.
-pub(super) async fn serve(ctx: &Context, mut lookups: mpsc::Receiver<Lookup>) -> Infallible {
+pub(super) async fn serve(ctx: &Context, mut lookups: mpsc::Receiver<Lookup>) -> ! {
     while let Some(Lookup { timeline, time, answer }) = lookups.recv().await {
         let began = Instant::now();
         if !answer.is_closed() {

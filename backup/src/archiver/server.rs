@@ -1,6 +1,5 @@
 //! The archiver's HTTP port: probes, metrics, the catalog and the revision of a time. None of them needs etcd.
 
-use std::convert::Infallible;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -38,7 +37,7 @@ pub(super) async fn listen(address: SocketAddr) -> Result<TcpListener, BackupErr
     bound.map_err(|error| BackupError::setting(format!("cannot listen on {address}: {error}. Choose another --listen")))
 }
 
-pub(super) async fn serve(ctx: Rc<Context>, listener: TcpListener) -> Infallible {
+pub(super) async fn serve(ctx: Rc<Context>, listener: TcpListener) -> ! {
     let (requests, received) = mpsc::channel(1);
     let (lookups, looked_up) = mpsc::channel(1);
     let progress = ctx.progress.subscribe();
@@ -101,7 +100,7 @@ async fn answer(
 }
 
 /// Refreshes the index for one request at a time. A listing is finished and kept even if its client has gone.
-async fn catalogs(ctx: &Context, mut requests: mpsc::Receiver<CatalogRequest>) -> Infallible {
+async fn catalogs(ctx: &Context, mut requests: mpsc::Receiver<CatalogRequest>) -> ! {
     let mut cached: Option<(Answer, Instant)> = None;
     while let Some(request) = requests.recv().await {
         let (answer, expiry) = match cached.take().filter(|(_, expiry)| Instant::now() < *expiry) {

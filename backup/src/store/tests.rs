@@ -1,6 +1,5 @@
 //! Segments in a folder, and in buckets that lack something.
 
-use std::convert::Infallible;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -159,8 +158,8 @@ async fn an_empty_cluster_does_not_hide_one_that_has_only_the_archivers_snapshot
 /// The store `s3://bucket/etcd` at this service.
 pub(super) async fn serve<S, B>(service: S) -> SnapshotStore
 where
-    S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible, Future: Send> + Clone + Send + 'static,
-    B: Body<Data = Bytes, Error = Infallible> + Send + 'static,
+    S: Service<Request<Incoming>, Response = Response<B>, Error = !, Future: Send> + Clone + Send + 'static,
+    B: Body<Data = Bytes, Error = !> + Send + 'static,
 {
     muster_http::crypto::install();
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -193,7 +192,7 @@ async fn bucket(size: u64, answer: fn(&Request<Incoming>) -> u16) -> (SnapshotSt
         async move {
             _ = request.collect().await;
             let response = Response::builder().status(status).header("etag", "1");
-            Ok::<_, Infallible>(
+            Ok::<_, !>(
                 response
                     .header("content-length", size)
                     .body(Empty::<Bytes>::new())

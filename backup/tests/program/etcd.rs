@@ -1,6 +1,5 @@
 //! Members of an etcd cluster that do what a test wants. A real one neither breaks off nor sends damaged data.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use futures::StreamExt as _;
@@ -101,7 +100,7 @@ impl Member {
                         if path.ends_with("/Status") {
                             tokio::time::sleep(member.delay).await;
                         }
-                        Ok::<_, Infallible>(member.answer(&path))
+                        Ok::<_, !>(member.answer(&path))
                     }
                 });
                 let server = hyper::server::conn::http2::Builder::new(TokioExecutor::new());
@@ -166,7 +165,7 @@ impl Member {
     }
 }
 
-type Frames = BoxStream<'static, Result<Frame<Bytes>, Infallible>>;
+type Frames = BoxStream<'static, Result<Frame<Bytes>, !>>;
 
 /// A number as protobuf has it.
 fn varint(mut value: u64) -> Vec<u8> {

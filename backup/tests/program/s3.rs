@@ -1,7 +1,5 @@
 //! A store that speaks S3 and has something wrong with it.
 
-use std::convert::Infallible;
-
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Bytes, Incoming};
 use hyper::service::service_fn;
@@ -34,7 +32,7 @@ pub(crate) async fn start(ill: Ill) -> String {
     url
 }
 
-async fn answer(request: Request<Incoming>, ill: Ill) -> Result<Response<Full<Bytes>>, Infallible> {
+async fn answer(request: Request<Incoming>, ill: Ill) -> Result<Response<Full<Bytes>>, !> {
     let (head, body) = request.into_parts();
     _ = body.collect().await;
     let (code, body) = match ill {

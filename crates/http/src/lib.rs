@@ -9,7 +9,6 @@ pub mod credentials;
 pub mod crypto;
 
 use std::collections::VecDeque;
-use std::convert::Infallible;
 use std::fmt::Display;
 use std::future::ready;
 use std::time::Duration;
@@ -75,22 +74,16 @@ impl Answer {
 }
 
 /// Serves for as long as it is polled, one request on each connection. `answer` gets a request's path.
-pub async fn serve(
-    listener: TcpListener,
-    answer: impl Fn(&str) -> Answer + Clone + Send + Sync + 'static,
-) -> Infallible {
+pub async fn serve(listener: TcpListener, answer: impl Fn(&str) -> Answer + Clone + Send + Sync + 'static) -> ! {
     serve_in_time(listener, move |path| ready(answer(path))).await
 }
 
 /// The same as [`serve`], of answers that may wait for something: for a few seconds at most, as long as probes do.
-pub async fn serve_in_time<A>(
-    listener: TcpListener,
-    answer: impl Fn(&str) -> A + Clone + Send + Sync + 'static,
-) -> Infallible
+pub async fn serve_in_time<A>(listener: TcpListener, answer: impl Fn(&str) -> A + Clone + Send + Sync + 'static) -> !
 where
     A: Future<Output = Answer> + Send + 'static,
 {
-    let plain = async |stream| Ok::<_, Infallible>(stream);
+    let plain = async |stream| Ok::<_, !>(stream);
     serve_connections(listener, plain, answer, false).await
 }
 
@@ -100,7 +93,7 @@ pub async fn serve_over<S, E, F>(
     listener: TcpListener,
     secure: impl Fn(TcpStream) -> F + Clone + Send + Sync + 'static,
     answer: impl Fn(&str) -> Answer + Clone + Send + Sync + 'static,
-) -> Infallible
+) -> !
 where
     S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     E: Display + Send + 'static,
@@ -114,7 +107,7 @@ async fn serve_connections<S, E, F, A>(
     secure: impl Fn(TcpStream) -> F + Clone + Send + Sync + 'static,
     answer: impl Fn(&str) -> A + Clone + Send + Sync + 'static,
     several: bool,
-) -> Infallible
+) -> !
 where
     A: Future<Output = Answer> + Send + 'static,
     S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
@@ -161,7 +154,7 @@ async fn attend<S, E, F, A>(
 {
     let service = service_fn(|request: Request<Incoming>| {
         let answer = answer(request.uri().path());
-        async move { Ok::<_, Infallible>(answer.await.response()) }
+        async move { Ok::<_, !>(answer.await.response()) }
     });
     let work = async {
         stream.set_nodelay(true).map_err(|error| error.to_string())?;

@@ -9,7 +9,6 @@
 //!   a CronJob's spec        ─▶ its schedule
 //! ```
 
-use std::convert::Infallible;
 use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
@@ -138,7 +137,7 @@ where
             .graceful_shutdown_on(stop)
             .run(
                 |key, state: Arc<Self>| async move { Ok(state.attempt(&key).await) },
-                |_, never: &Infallible, _| match *never {},
+                |_, never: &!, _| match *never {},
                 Arc::new(self),
             )
             .for_each(|result| {

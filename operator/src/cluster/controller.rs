@@ -1,6 +1,5 @@
 //! Runs the EtcdCluster controller: connects the watches to the work queue, and retries failed reconciliations.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -51,7 +50,7 @@ pub(crate) async fn run(
         .graceful_shutdown_on(stop)
         .run(
             |cluster, state| timed(cluster, state, reader.clone()).map(Ok),
-            |_, never: &Infallible, _| match *never {},
+            |_, never: &!, _| match *never {},
             state,
         )
         .for_each(|result| async {

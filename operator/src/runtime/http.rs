@@ -1,6 +1,5 @@
 //! The operator's HTTP endpoints: `/livez`, `/readyz` and `/metrics`.
 
-use std::convert::Infallible;
 use std::fmt::Debug;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -58,7 +57,7 @@ impl Vitals {
 ///
 /// # Errors
 /// The address cannot be bound.
-pub(crate) async fn serve(address: SocketAddr, vitals: Arc<Vitals>) -> std::io::Result<Infallible> {
+pub(crate) async fn serve(address: SocketAddr, vitals: Arc<Vitals>) -> std::io::Result<!> {
     let listener = TcpListener::bind(address).await?;
     muster_http::serve(listener, move |path| answer(path, &vitals)).await
 }

@@ -167,7 +167,7 @@ async fn serve_upload(stream: TcpStream, certificates: Certificates, expected: A
     };
     let service = service_fn(|request: Request<Incoming>| {
         let expected = expected.clone();
-        async move { Ok::<_, std::convert::Infallible>(answer(request, &expected).await) }
+        async move { Ok::<_, !>(answer(request, &expected).await) }
     });
     let served = http1::Builder::new()
         .timer(TokioTimer::new())

@@ -1,7 +1,6 @@
 //! The agent's HTTP servers: one for `/status`, `/cluster`, `/metrics`, `/livez` and `/readyz`, and one with mutual TLS
 //! from which other agents read `/status` and `/links`. Without TLS, they read both from the first.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -29,7 +28,7 @@ pub(crate) async fn serve(
     let listener = TcpListener::bind(address).await?;
     let (seat, leader) = (publisher.seat.subscribe(), publisher.leader.subscribe());
     // Connections are kept open, because a draining pod would mistake each new one from another agent for a client.
-    let plain = async |stream| Ok::<_, Infallible>(stream);
+    let plain = async |stream| Ok::<_, !>(stream);
     tokio::spawn(muster_http::serve_over(listener, plain, move |path| match path {
         CLUSTER_PATH => cluster(seat.borrow().as_ref(), leader.borrow().as_ref()),
         _ => answer(path, &report, &registry),

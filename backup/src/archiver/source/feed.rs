@@ -1,7 +1,6 @@
 //! Feeds the recorder from one connection: revisions with their leases, linearizable reads, and checkpoints. The three
 //! run concurrently.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -42,17 +41,17 @@ pub(crate) async fn feed(
     arguments: &ArchiveArguments,
     clock: &Clock,
     inputs: Sender<Input>,
-) -> Infallible {
+) -> ! {
     let Err(end) = tokio::select! {
         end = revisions(member, start, clock, &inputs) => end,
         end = reads(member, clock, &inputs) => end,
-        never = hashes(member, checkpoints, arguments, &inputs) => match never {},
+        never = hashes(member, checkpoints, arguments, &inputs) => never,
     };
     _ = inputs.send(Input::End(end)).await;
     std::future::pending().await
 }
 
-async fn revisions(member: &Member, start: i64, clock: &Clock, inputs: &Sender<Input>) -> Result<Infallible, Break> {
+async fn revisions(member: &Member, start: i64, clock: &Clock, inputs: &Sender<Input>) -> Result<!, Break> {
     let mut watch = member.watch(start).await?;
     let (mut assembler, mut leases) = (Assembler::new(start), Leases::new());
     loop {
@@ -110,7 +109,7 @@ fn take(
         .map_err(|Oversized(revision)| Break::Gap(format!("revision {revision} changes too many keys for a segment")))
 }
 
-async fn reads(member: &Member, clock: &Clock, inputs: &Sender<Input>) -> Result<Infallible, Break> {
+async fn reads(member: &Member, clock: &Clock, inputs: &Sender<Input>) -> Result<!, Break> {
     loop {
         sleep(READ_PAUSE).await;
         let at = clock.now();
@@ -124,7 +123,7 @@ async fn hashes(
     checkpoints: &mut Checkpoints,
     arguments: &ArchiveArguments,
     inputs: &Sender<Input>,
-) -> Infallible {
+) -> ! {
     loop {
         match checkpoints.next(member, arguments).await {
             Ok(Some(checkpoint)) => {

@@ -1,7 +1,6 @@
 //! Long timelines in a bucket that lists a few names at a time, and in a folder. Only names and sizes matter here.
 
 use std::collections::VecDeque;
-use std::convert::Infallible;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -105,7 +104,7 @@ impl Bucket {
         let served = Arc::clone(&state);
         let service = hyper::service::service_fn(move |request| {
             let body = served.lock().unwrap().answer(&request);
-            async { Ok::<_, Infallible>(Response::new(Full::new(body))) }
+            async { Ok::<_, !>(Response::new(Full::new(body))) }
         });
         let bucket = Self(serve(service).await, state);
         bucket.state().add(names);

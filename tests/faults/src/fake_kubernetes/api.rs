@@ -1,6 +1,5 @@
 //! The API server: as much of it as an agent uses.
 
-use std::convert::Infallible;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::pin::Pin;
 use std::rc::Rc;
@@ -31,7 +30,7 @@ pub(crate) const PORT: u16 = 6443;
 /// The gate's name for a merge patch of the birth record's annotations, which is no step of any story.
 pub(crate) const ANNOTATE: &str = "ANNOTATE configmaps";
 
-type Body = UnsyncBoxBody<Bytes, Infallible>;
+type Body = UnsyncBoxBody<Bytes, !>;
 
 /// Serves the objects at this address.
 pub(crate) async fn serve(address: Ipv4Addr, objects: Rc<Objects>, gate: Arc<Gate>) -> Result<JoinHandle<()>> {
@@ -170,7 +169,7 @@ impl Server {
         });
         let lines = futures::stream::unfold(lines, async |mut lines| {
             let line = lines.recv().await?;
-            Some((Ok::<_, Infallible>(Frame::data(line)), lines))
+            Some((Ok::<_, !>(Frame::data(line)), lines))
         });
         let lines: Pin<Box<dyn futures::Stream<Item = _> + Send>> = lines.boxed();
         let mut response = Response::new(StreamBody::new(lines).boxed_unsync());

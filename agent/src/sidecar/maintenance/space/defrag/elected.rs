@@ -3,7 +3,6 @@
 //! Such a member still campaigns. As the leader, it would block the lease renewals and the requests of every member's clients. Its
 //! own `Status` waits for the defragmentation, so the other members tell who leads.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -20,7 +19,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(300);
 const MOVE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Keeps leadership away from the local member. `own` is that member as it was before its defragmentation.
-pub(super) async fn decline_leadership(ctx: &Context, own: &Responder, others: &[Member]) -> Infallible {
+pub(super) async fn decline_leadership(ctx: &Context, own: &Responder, others: &[Member]) -> ! {
     loop {
         sleep(POLL_INTERVAL).await;
         let statuses = join_all(

@@ -55,7 +55,7 @@ async fn copy(ctx: &Context) -> Result<()> {
     ensure!(own.raft.status.leader != Some(me), "the member has been elected leader");
     tokio::select! {
         result = ctx.etcd.defragment(&url) => result?,
-        never = elected::decline_leadership(ctx, &own, &others) => match never {},
+        never = elected::decline_leadership(ctx, &own, &others) => never,
     }
     catch_up(ctx).await
 }

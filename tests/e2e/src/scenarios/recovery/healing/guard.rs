@@ -1,7 +1,6 @@
 //! The invariant of healing: no PVC gets a deletion time while its member is in etcd's member list.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
@@ -19,7 +18,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 pub(super) async fn play(cx: &Ctx, subjects: &[&Subject<'_>], story: impl Future<Output = Result<()>>) -> Result<()> {
     let told = tokio::select! {
         told = Box::pin(story) => told,
-        never = watch(cx, subjects) => match never {},
+        never = watch(cx, subjects) => never,
     };
     let mut failures: Vec<_> = told.err().iter().map(|error| format!("{error:#}")).collect();
     for subject in subjects {
@@ -29,7 +28,7 @@ pub(super) async fn play(cx: &Ctx, subjects: &[&Subject<'_>], story: impl Future
     Ok(())
 }
 
-async fn watch(cx: &Ctx, subjects: &[&Subject<'_>]) -> Infallible {
+async fn watch(cx: &Ctx, subjects: &[&Subject<'_>]) -> ! {
     let api: Api<PersistentVolumeClaim> = Api::namespaced(cx.world.client.clone(), &cx.namespace);
     loop {
         tokio::time::sleep(INTERVAL).await;
