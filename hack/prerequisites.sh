@@ -17,7 +17,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 source images/builder.sh
 
 JOB=${1:-checks}
-GO=1.26
+GO=1.27
 # command:package
 PACKAGES=(make:make gcc:gcc cc:libc6-dev readelf:binutils curl:curl protoc:protobuf-compiler jq:jq git:git)
 [[ $JOB == quick || $JOB == unit ]] || find_builder >/dev/null || PACKAGES+=(buildah:buildah)

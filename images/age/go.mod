@@ -1,9 +1,9 @@
 // The version of age that the backup image ships. hack/age.sh reads it, and Dependabot updates it.
 module muster/age
 
-go 1.26
+go 1.27.0
 
-require filippo.io/age v1.3.2
+require filippo.io/age v1.4.0
 
 require (
 	filippo.io/hpke v0.4.0 // indirect

@@ -12,7 +12,7 @@ runs:
 
     - uses: actions/setup-go@v6
       with:
-        go-version: "1.26"
+        go-version: "1.27"
         cache: false
 
     - name: Install the Rust of rust-toolchain.toml

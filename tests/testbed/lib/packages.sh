@@ -38,11 +38,11 @@ cni_plugins() {
 go_problems() {
 	local answer module
 	if ! command -v go >/dev/null; then
-		echo "go in PATH: install Go 1.26 or newer (https://go.dev/dl); Debian 12's package is too old"
+		echo "go in PATH: install Go 1.27 or newer (https://go.dev/dl); Debian 12's package is too old"
 		return
 	fi
 	for module in "$BUILD_SOURCES"/kube "$BUILD_SOURCES"/etcd/v*/; do
-		answer=$(cd "$module" && go list -m 2>&1) || { echo "Go 1.26 or newer (https://go.dev/dl): $answer" && return; }
+		answer=$(cd "$module" && go list -m 2>&1) || { echo "Go 1.27 or newer (https://go.dev/dl): $answer" && return; }
 	done
 }
 

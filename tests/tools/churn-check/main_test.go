@@ -7,8 +7,6 @@ import (
 	"time"
 )
 
-func value(text string) *string { return &text }
-
 func verdict(t *testing.T, operations ...Operation) error {
 	t.Helper()
 	for i := range operations {
@@ -19,8 +17,8 @@ func verdict(t *testing.T, operations ...Operation) error {
 }
 
 func TestAReadSeesTheLatestWrite(t *testing.T) {
-	put := Operation{Kind: "put", Value: value("1"), Outcome: "ok", Call: 1, Return: 2}
-	fresh := Operation{Kind: "get", Found: value("1"), Outcome: "ok", Call: 3, Return: 4}
+	put := Operation{Kind: "put", Value: new("1"), Outcome: "ok", Call: 1, Return: 2}
+	fresh := Operation{Kind: "get", Found: new("1"), Outcome: "ok", Call: 3, Return: 4}
 	stale := Operation{Kind: "get", Outcome: "ok", Call: 3, Return: 4}
 	if err := verdict(t, put, fresh); err != nil {
 		t.Error(err)
@@ -31,9 +29,9 @@ func TestAReadSeesTheLatestWrite(t *testing.T) {
 }
 
 func TestAnUnknownWriteMayTakeEffectLaterOrNever(t *testing.T) {
-	put := Operation{Kind: "put", Value: value("1"), Outcome: "unknown", Call: 1, Return: 2}
+	put := Operation{Kind: "put", Value: new("1"), Outcome: "unknown", Call: 1, Return: 2}
 	before := Operation{Kind: "get", Outcome: "ok", Call: 3, Return: 4}
-	after := Operation{Kind: "get", Found: value("1"), Outcome: "ok", Call: 5, Return: 6}
+	after := Operation{Kind: "get", Found: new("1"), Outcome: "ok", Call: 5, Return: 6}
 	if err := verdict(t, put, before, after); err != nil {
 		t.Error(err)
 	}
@@ -45,7 +43,7 @@ func TestAnUnknownWriteMayTakeEffectLaterOrNever(t *testing.T) {
 
 func TestOnlyOneOfTwoSwapsSucceeds(t *testing.T) {
 	swap := func(to, outcome string) Operation {
-		return Operation{Kind: "cas", Value: value(to), Outcome: outcome, Call: 1, Return: 9}
+		return Operation{Kind: "cas", Value: new(to), Outcome: outcome, Call: 1, Return: 9}
 	}
 	if err := verdict(t, swap("1", "ok"), swap("2", "refused")); err != nil {
 		t.Error(err)
@@ -71,8 +69,8 @@ func TestAGapInAWatchStreamIsFound(t *testing.T) {
 
 func TestALostWriteIsFound(t *testing.T) {
 	truth := []Change{{1, "a", "1"}}
-	kept := Operation{Kind: "put", Key: "a", Value: value("1"), Outcome: "ok"}
-	lost := Operation{Kind: "put", Key: "a", Value: value("2"), Outcome: "ok"}
+	kept := Operation{Kind: "put", Key: "a", Value: new("1"), Outcome: "ok"}
+	lost := Operation{Kind: "put", Key: "a", Value: new("2"), Outcome: "ok"}
 	if err := written([]Operation{kept}, truth); err != nil {
 		t.Error(err)
 	}

@@ -80,7 +80,7 @@ func familyMiB(pid int) float64 {
 	kib := number(status, "VmRSS:")
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
 	for _, list := range lists {
-		for _, child := range strings.Fields(read(list)) {
+		for child := range strings.FieldsSeq(read(list)) {
 			// Until its exec, a child has the command line of its parent, and shares its memory.
 			if read("/proc/"+child+"/cmdline") != read(fmt.Sprintf("/proc/%d/cmdline", pid)) {
 				kib += number(read("/proc/"+child+"/status"), "VmRSS:")

@@ -99,9 +99,11 @@ func TestTheChangesWriteEachKeyTwiceWithDifferentValues(t *testing.T) {
 
 func TestAClientResumesOnlyAfterItsLastFailedWrite(t *testing.T) {
 	failed := errors.New("timeout")
-	c := sickClient{renewed: at(8)}
-	c.writes = []*write{wrote(0, 2, failed), wrote(2, 2, nil), wrote(4, 6, failed), wrote(5, 6, nil)}
-	c.events = []time.Time{at(0)}
+	c := sickClient{
+		renewed: at(8),
+		writes:  []*write{wrote(0, 2, failed), wrote(2, 2, nil), wrote(4, 6, failed), wrote(5, 6, nil)},
+		events:  []time.Time{at(0)},
+	}
 	result, _ := c.outcome(at(1), at(7))
 	equal(t, result, outcome{LeaseKept: true})
 	c.events = append(c.events, at(7), at(9), at(10))

@@ -1,6 +1,6 @@
 module muster/testbed/provisioner
 
-go 1.25.0
+go 1.27.0
 
 require (
 	k8s.io/api v0.35.4

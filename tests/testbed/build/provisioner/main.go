@@ -62,7 +62,7 @@ func (d directories) Provision(_ context.Context, o controller.ProvisionOptions)
 	}
 	mode := core.PersistentVolumeFilesystem
 	return &core.PersistentVolume{
-		ObjectMeta: meta.ObjectMeta{Name: o.PVName},
+		Name: o.PVName,
 		Spec: core.PersistentVolumeSpec{
 			PersistentVolumeReclaimPolicy: *o.StorageClass.ReclaimPolicy,
 			AccessModes:                   o.PVC.Spec.AccessModes,
