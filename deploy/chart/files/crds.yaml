@@ -1042,12 +1042,10 @@ spec:
                             type: string
                           secretName:
                             description: |-
-                              Name of a Secret in the same namespace with the store's credentials. Name each
-                              key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
-                              AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
-                              The optional key ca.crt holds an additional CA certificate for the store. To
-                              restore an encrypted backup, use a temporary copy of the Secret with the private
-                              keys in age-identity. Default: none, for use with workload identity.
+                              Name of a Secret in the same namespace with the store's credentials, each named
+                              after the provider's environment variable, such as AWS_ACCESS_KEY_ID. The optional
+                              key ca.crt holds an additional CA certificate for the store. A restore's temporary
+                              copy has the private keys in age-identity. Default: none, for workload identity.
                             maxLength: 253
                             minLength: 1
                             nullable: true
@@ -7806,12 +7804,10 @@ spec:
                     type: string
                   secretName:
                     description: |-
-                      Name of a Secret in the same namespace with the store's credentials. Name each
-                      key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
-                      AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
-                      The optional key ca.crt holds an additional CA certificate for the store. To
-                      restore an encrypted backup, use a temporary copy of the Secret with the private
-                      keys in age-identity. Default: none, for use with workload identity.
+                      Name of a Secret in the same namespace with the store's credentials, each named
+                      after the provider's environment variable, such as AWS_ACCESS_KEY_ID. The optional
+                      key ca.crt holds an additional CA certificate for the store. A restore's temporary
+                      copy has the private keys in age-identity. Default: none, for workload identity.
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -9140,12 +9136,10 @@ spec:
                         type: string
                       secretName:
                         description: |-
-                          Name of a Secret in the same namespace with the store's credentials. Name each
-                          key after the provider's environment variable, for example AWS_ACCESS_KEY_ID and
-                          AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, or GOOGLE_SERVICE_ACCOUNT_KEY.
-                          The optional key ca.crt holds an additional CA certificate for the store. To
-                          restore an encrypted backup, use a temporary copy of the Secret with the private
-                          keys in age-identity. Default: none, for use with workload identity.
+                          Name of a Secret in the same namespace with the store's credentials, each named
+                          after the provider's environment variable, such as AWS_ACCESS_KEY_ID. The optional
+                          key ca.crt holds an additional CA certificate for the store. A restore's temporary
+                          copy has the private keys in age-identity. Default: none, for workload identity.
                         maxLength: 253
                         minLength: 1
                         nullable: true
