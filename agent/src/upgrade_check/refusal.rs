@@ -66,8 +66,8 @@ impl Lockout {
             Self::LostCa => Impossible
                 .because(format!(
                     "an earlier release has left certificates, but the Secret {names}-root-ca with their CA does not exist, so their \
-                     renewal would lock all clients out. To keep the clients' certificates valid, bring that Secret back, or name \
-                     their issuer in tls.issuerRef"
+                     renewal would lock all clients out. To keep the clients' certificates valid, restore that Secret from a backup, \
+                     or name their issuer in tls.issuerRef"
                 ))
                 .with(Some(Cure::NewCa)),
         }

@@ -44,7 +44,7 @@ REFUSED: VALUES.auth.client.existingSecret has a certificate that etcd would rej
 {{- end }}
 {{- with $left }}
 REFUSED: An earlier release has left certificates, but the Secret {{ $tls.ownCA }} with their CA does not exist, so their renewal would lock all clients out. Choose one of these:
-  To keep the clients' certificates valid, bring that Secret back, or name their issuer in VALUES.tls.issuerRef.
+  To keep the clients' certificates valid, restore that Secret from a backup, or name their issuer in VALUES.tls.issuerRef.
   To start with a new CA, whose certificate the clients must load from {{ $name }}-client-issued, run `kubectl --namespace {{ $.Release.Namespace }} delete secret {{ join " " . }}`
 {{- end }}
 {{- end }}
