@@ -14,7 +14,7 @@ use tokio::process::{Child, Command};
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 
-use super::age_x25519::Identity;
+use super::age_native::Identity;
 use crate::error::{BackupError, Lack};
 
 /// The name of the program.
@@ -191,7 +191,7 @@ impl Age {
 /// The private keys among the settings, for decrypting many small files.
 pub(crate) struct Keys<'a> {
     settings: Option<&'a Path>,
-    x25519: Vec<Identity>,
+    native: Vec<Identity>,
     programs: Semaphore,
 }
 
@@ -201,7 +201,7 @@ impl<'a> Keys<'a> {
         let text = settings.and_then(|folder| std::fs::read_to_string(folder.join(AGE_IDENTITY)).ok());
         Self {
             settings,
-            x25519: text.unwrap_or_default().lines().filter_map(Identity::parse).collect(),
+            native: text.unwrap_or_default().lines().filter_map(Identity::parse).collect(),
             programs: Semaphore::new(PROGRAMS),
         }
     }
@@ -215,7 +215,7 @@ impl<'a> Keys<'a> {
         file: &[u8],
         broken: impl Fn(std::io::Error) -> BackupError,
     ) -> Result<Vec<u8>, BackupError> {
-        if let Some(plain) = self.x25519.iter().find_map(|identity| identity.decrypt(file)) {
+        if let Some(plain) = self.native.iter().find_map(|identity| identity.decrypt(file)) {
             return Ok(plain);
         }
         let (_turn, mut plain) = (self.programs.acquire().await, Vec::with_capacity(file.len()));
