@@ -127,12 +127,13 @@ impl Certificates {
     /// True if the kubelet has not yet mounted the CA bundle that etcd must trust. etcd reads the bundle only at
     /// startup.
     pub(crate) fn are_outdated(&self) -> bool {
-        !self.expects(&self.read(Certificate::Server, "ca.crt").unwrap_or_default())
+        let bundle = self.read(Certificate::Server, "ca.crt").unwrap_or_default();
+        self.trust().is_some_and(|trust| trust != trust_digest(&bundle))
     }
 
-    /// True unless the pod template names another CA bundle than this one.
-    pub(crate) fn expects(&self, bundle: &[u8]) -> bool {
-        self.trust.as_ref().is_none_or(|trust| *trust == trust_digest(bundle))
+    /// The digest of the CA bundle that etcd must trust, if the pod template names one.
+    pub(crate) fn trust(&self) -> Option<&str> {
+        self.trust.as_deref()
     }
 
     /// The validity of each mounted certificate, by directory name. The entry `authority` is the CA that expires last in the mounted

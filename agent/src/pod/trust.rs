@@ -4,10 +4,10 @@
 //! connection, while the open ones keep the cluster running.
 
 mod authority;
+pub(crate) mod files;
+pub(crate) mod reload;
 
-use std::collections::BTreeMap;
 use std::fmt;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,13 +19,7 @@ use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{CertificateError, RootCertStore};
 use x509_cert::der::Decode as _;
 
-use super::certificates::Certificates;
-
-/// The certificates whose `ca.crt` etcd loads when it starts. The agents read theirs for each connection.
-pub(crate) const LOADED: [Certificate; 2] = [Certificate::Server, Certificate::Peer];
-
-/// A file in the pod's run directory, which exists from etcd's start until it has served with the CAs that it has loaded.
-pub(crate) const UNPROVEN: &str = "loaded-cas-unproven";
+use self::files::{Files, LOADED};
 
 /// Each certificate that is shown, and the one whose `ca.crt` verifies it: at etcd's client port, at both ends of a peer connection, and
 /// in the agents.
@@ -35,6 +29,8 @@ const HANDSHAKES: [(Certificate, Certificate); 4] = [
     (Certificate::Peer, Certificate::Peer),
     (Certificate::Server, Certificate::Agent),
 ];
+
+const DAMAGED: &str = "is damaged, as when a line is lost or indented, or two files are joined without a newline";
 
 /// A mounted certificate that does not verify.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -90,20 +86,13 @@ impl fmt::Display for Unusable {
     }
 }
 
-/// The file in the pod's run directory with a certificate's `ca.crt` as it was when etcd last started.
-pub(crate) fn loaded_file(certificate: Certificate) -> String {
-    format!("loaded-{}-ca.crt", certificate.folder())
-}
-
-/// The first certificate that does not verify. `run_dir` is the pod's run directory if etcd is running. The mounted CAs go first, because
-/// a restart helps only once they fit.
-pub(crate) fn find_unusable(certificates: &Certificates, run_dir: Option<&Path>, now: Duration) -> Option<Unusable> {
-    let read = |certificate, file| std::fs::read(certificates.path(certificate, file)).unwrap_or_default();
-    let against = |shown, verifier, bundle: &[u8]| verify(shown, &read(shown, "tls.crt"), verifier, bundle, now).err();
-    let against_mounted = |(shown, verifier)| against(shown, verifier, &read(verifier, "ca.crt"));
+/// The first certificate that does not verify. The mounted CAs go first, because a restart helps only once they fit.
+pub(crate) fn find_unusable(files: &Files, now: Duration) -> Option<Unusable> {
+    let against = |shown, verifier, bundle: &[u8]| verify(shown, &files.of(shown).chain, verifier, bundle, now).err();
+    let against_mounted = |(shown, verifier)| against(shown, verifier, &files.of(verifier).bundle);
     let against_loaded = |(shown, verifier)| {
-        let loaded = std::fs::read(run_dir?.join(loaded_file(verifier))).ok()?;
-        against(shown, verifier, &loaded).map(|unusable| Unusable {
+        let unusable = against(shown, verifier, files.of(verifier).loaded.as_ref()?)?;
+        Some(Unusable {
             cause: Cause::NotLoaded,
             ..unusable
         })
@@ -111,55 +100,6 @@ pub(crate) fn find_unusable(certificates: &Certificates, run_dir: Option<&Path>,
     let mounted = HANDSHAKES.into_iter().find_map(against_mounted);
     let mut of_etcd = HANDSHAKES.into_iter().filter(|(_, verifier)| LOADED.contains(verifier));
     mounted.or_else(|| of_etcd.find_map(against_loaded))
-}
-
-/// Whether a restart would make etcd trust one of its CAs for longer, and would cost it none. A CA with a new key is another CA.
-pub(crate) fn has_renewed_ca(certificates: &Certificates, run_dir: &Path, now: Duration) -> bool {
-    let mut is_renewed = false;
-    for certificate in LOADED {
-        let mounted = expiries(&certificates.path(certificate, "ca.crt"), now);
-        for (ca, loaded_until) in expiries(&run_dir.join(loaded_file(certificate)), now) {
-            match mounted.get(&ca) {
-                Some(until) if *until >= loaded_until => is_renewed |= *until > loaded_until,
-                _ => return false,
-            }
-        }
-    }
-    is_renewed
-}
-
-/// Whether etcd has not served since its start, and other CAs that verify the certificates are mounted now.
-pub(crate) fn has_corrected_ca(certificates: &Certificates, run_dir: &Path, now: Duration) -> bool {
-    let has_changed = |certificate| {
-        let mounted = std::fs::read(certificates.path(certificate, "ca.crt")).ok();
-        std::fs::read(run_dir.join(loaded_file(certificate))).is_ok_and(|loaded| Some(loaded) != mounted)
-    };
-    run_dir.join(UNPROVEN).exists()
-        && LOADED.into_iter().any(has_changed)
-        && find_unusable(certificates, None, now).is_none()
-}
-
-/// The last expiry of each CA that is valid `now` in a PEM file, by its name and public key.
-fn expiries(file: &Path, now: Duration) -> BTreeMap<(String, Vec<u8>), Duration> {
-    let bundle = std::fs::read(file).unwrap_or_default();
-    let mut found = BTreeMap::new();
-    for ca in CertificateDer::pem_slice_iter(&bundle).flatten() {
-        let Ok(ca) = x509_cert::Certificate::from_der(&ca) else {
-            continue;
-        };
-        let content = ca.tbs_certificate();
-        let ends = content.validity().not_after.to_unix_duration();
-        if now < ends && authority::fault(content, now).is_none() {
-            let key = content
-                .subject_public_key_info()
-                .subject_public_key
-                .raw_bytes()
-                .to_vec();
-            let last = found.entry((content.subject().to_string(), key)).or_insert(ends);
-            *last = ends.max(*last);
-        }
-    }
-    found
 }
 
 /// Verifies the PEM `chain` of the certificate `shown` against the `bundle` of `verifier`, at `now` after the Unix epoch.
@@ -185,7 +125,12 @@ fn verify(
     let Some((leaf, intermediates)) = chain.split_first() else {
         return Err(unusable(Cause::Faulty("is missing from tls.crt".into())));
     };
-    if let Some(fault) = loading_fault(bundle).filter(|_| LOADED.contains(&verifier)) {
+    if is_damaged(bundle) {
+        return Err(unusable(Cause::FaultyCa(verifier, DAMAGED)));
+    }
+    if LOADED.contains(&verifier)
+        && let Some(fault) = loading_fault(bundle)
+    {
         return Err(unusable(Cause::FaultyCa(verifier, fault)));
     }
     let cas = judged_cas(bundle, shown, &chain, now);
@@ -238,6 +183,18 @@ fn handshake(
         rustls::Error::InvalidCertificate(error) => error,
         _ => CertificateError::BadEncoding,
     })
+}
+
+/// Whether something in a PEM bundle looks like a certificate, and is none. Go skips such a block or fails on it, and not where rustls
+/// does.
+fn is_damaged(bundle: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(bundle);
+    let lines = text.lines().map(str::trim_end).filter(|line| !line.starts_with('#'));
+    let markers =
+        Vec::from_iter(lines.filter(|line| line.contains("BEGIN CERTIFICATE") || line.contains("END CERTIFICATE")));
+    let blocks = CertificateDer::pem_slice_iter(bundle).flatten();
+    let (certificates, _) = RootCertStore::empty().add_parsable_certificates(blocks);
+    markers != ["-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"].repeat(certificates)
 }
 
 /// What keeps etcd from starting with a PEM bundle. It parses every block as a certificate (`NewCertPool` in its `tlsutil.go`).

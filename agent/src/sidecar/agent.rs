@@ -106,7 +106,6 @@ impl Agent {
         executor
             .execute(member, decision, &mut self.reporter, &mut self.metrics, now)
             .await;
-        executor.reload_ca_bundle(member).await;
     }
 
     /// The time until the next iteration: as the core asks, or until the pod's drain completes or a comparison is due.

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use muster_api::protocol::names::Certificate;
 use x509_cert::der::oid::db::rfc5280;
-use x509_cert::ext::pkix::{BasicConstraints, ExtendedKeyUsage, KeyUsage};
+use x509_cert::der::{AnyRef, Decode as _};
+use x509_cert::ext::pkix::{ExtendedKeyUsage, KeyUsage};
 use x509_cert::{TbsCertificate, Version, der};
 
 /// The extensions that may be critical (`processExtensions` in `parser.go`).
@@ -34,10 +35,9 @@ pub(super) fn parse_fault(ca: &TbsCertificate) -> Option<&'static str> {
 
 /// Why Go accepts no certificate that the CA has signed (`CheckSignatureFrom` in `x509.go`, and `isValid` in `verify.go`).
 pub(super) fn fault(ca: &TbsCertificate, now: Duration) -> Option<&'static str> {
-    let constraints = ca.get_extension::<BasicConstraints>().ok().flatten();
     let usage = ca.get_extension::<KeyUsage>().ok().flatten();
     // Only version 3 has extensions.
-    if ca.version() == Version::V3 && !constraints.is_some_and(|(_, constraints)| constraints.ca) {
+    if ca.version() == Version::V3 && !basic_constraints(ca).is_some_and(|constraints| constraints.is_ca) {
         Some("lacks the basic constraint CA:TRUE")
     } else if usage.is_some_and(|(_, usage)| !usage.0.is_empty() && !usage.key_cert_sign()) {
         Some("has a key usage without keyCertSign")
@@ -52,9 +52,8 @@ pub(super) fn fault(ca: &TbsCertificate, now: Duration) -> Option<&'static str> 
 
 /// Why Go refuses the CA for the certificate `shown`, with `intermediates` between them (`isValid` and `checkChainForKeyUsage`).
 pub(super) fn chain_fault(ca: &TbsCertificate, shown: Certificate, intermediates: usize) -> Option<&'static str> {
-    let constraints = ca.get_extension::<BasicConstraints>().ok().flatten();
-    let longest = constraints.and_then(|(_, constraints)| constraints.path_len_constraint);
-    if longest.is_some_and(|longest| intermediates > usize::from(longest)) {
+    let longest = basic_constraints(ca).and_then(|constraints| constraints.path_length);
+    if longest.is_some_and(|longest| intermediates as u64 > longest) {
         return Some("has a path length that allows too few intermediate CAs");
     }
     let (_, ExtendedKeyUsage(allowed)) = ca.get_extension().ok().flatten()?;
@@ -66,6 +65,25 @@ pub(super) fn chain_fault(ca: &TbsCertificate, shown: Certificate, intermediates
     } else {
         None
     }
+}
+
+/// The type in `x509_cert` cannot decode a path length above 255.
+struct BasicConstraints {
+    is_ca: bool,
+    path_length: Option<u64>,
+}
+
+fn basic_constraints(ca: &TbsCertificate) -> Option<BasicConstraints> {
+    let mut extensions = ca.extensions()?.iter();
+    let extension = extensions.find(|extension| extension.extn_id == rfc5280::ID_CE_BASIC_CONSTRAINTS)?;
+    let sequence = AnyRef::from_der(extension.extn_value.as_bytes()).ok()?;
+    let decoded: der::Result<_> = sequence.sequence(|fields| {
+        Ok(BasicConstraints {
+            is_ca: Option::<bool>::decode(fields)?.unwrap_or(false),
+            path_length: Option::<u64>::decode(fields)?,
+        })
+    });
+    decoded.ok()
 }
 
 fn critical(ca: &TbsCertificate) -> impl Iterator<Item = der::oid::ObjectIdentifier> {

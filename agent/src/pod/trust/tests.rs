@@ -1,11 +1,15 @@
 //! Tests with real certificates in a pod's folders.
 
+use muster_api::crd::tls::trust_digest;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, CustomExtension, DnType, ExtendedKeyUsagePurpose, IsCa,
     KeyPair, KeyUsagePurpose, date_time_ymd,
 };
 
+use super::files::loaded_file;
+use super::reload::{Reload, Rotation, reload};
 use super::*;
+use crate::pod::certificates::Certificates;
 
 type Ca = CertifiedIssuer<'static, KeyPair>;
 
@@ -66,12 +70,16 @@ impl Pod {
         }
     }
 
+    fn files(&self) -> Files {
+        Files::read(&self.certificates, Some(self.dir.path()))
+    }
+
     fn unusable(&self) -> Option<Unusable> {
-        find_unusable(&self.certificates, Some(self.dir.path()), NOW)
+        find_unusable(&self.files(), NOW)
     }
 
     fn needs_restart(&self) -> bool {
-        has_renewed_ca(&self.certificates, self.dir.path(), NOW)
+        reload(&self.files(), Rotation::External, NOW).is_some()
     }
 
     fn cause(&self) -> Option<Cause> {
@@ -91,7 +99,11 @@ fn a_new_key_of_the_ca_needs_a_restart_once_all_certificates_have_it() {
         pod.issue_all(&new, &new.pem());
         assert_eq!(pod.cause(), Some(Cause::NotLoaded));
         assert!(pod.unusable().unwrap().to_string().contains("the CA CN=company"));
-        assert_eq!(find_unusable(&pod.certificates, None, NOW), None, "etcd is not running");
+        assert_eq!(
+            find_unusable(&Files::read(&pod.certificates, None), NOW),
+            None,
+            "etcd is not running"
+        );
     }
 }
 
@@ -128,28 +140,84 @@ fn a_ca_that_keeps_its_key_works_until_the_copy_that_etcd_has_loaded_expires() {
 }
 
 #[test]
-fn only_a_longer_life_of_the_same_cas_is_worth_a_restart() {
+fn etcd_restarts_only_for_cas_that_it_can_use_and_needs() {
+    use Reload::{Corrected, MountedLate, Renewed};
     let key = KeyPair::generate().unwrap().serialize_pem();
     let until =
         |year| CertifiedIssuer::self_signed(ca_params("company", year), KeyPair::from_pem(&key).unwrap()).unwrap();
-    let (loaded, other) = (until(2035), ca().pem());
-    for (what, before, mounted, expected) in [
-        ("unchanged", loaded.pem(), loaded.pem(), false),
-        ("renewed", loaded.pem(), until(2040).pem(), true),
-        ("both copies", loaded.pem(), until(2040).pem() + &loaded.pem(), true),
-        ("shortened", loaded.pem(), until(2031).pem(), false),
-        ("a new key", loaded.pem(), other.clone(), false),
-        ("a further CA", loaded.pem(), loaded.pem() + &other, false),
-        (
-            "renewed, but another CA is dropped",
-            loaded.pem() + &other,
-            until(2040).pem(),
-            false,
-        ),
+    let signer = until(2035);
+    let [own, renewed, shortened, other] = [signer.pem(), until(2040).pem(), until(2031).pem(), ca().pem()];
+    let (both_copies, with_other) = (renewed.clone() + &own, own.clone() + &other);
+    let joined = renewed.trim_end().to_owned() + &own;
+    let [of_own, of_joined] = [&own, &joined].map(|bundle| trust_digest(bundle.as_bytes()));
+    // Who rotates, and whether etcd has yet to serve.
+    let (serves, never_served) = ((Rotation::External, false), (Rotation::External, true));
+    let expects = |digest| (Rotation::Operator(Some(digest)), false);
+    #[rustfmt::skip]
+    let table = [
+        ("unchanged", serves, &own, &own, None),
+        ("renewed", serves, &own, &renewed, Some(Renewed)),
+        ("both copies", serves, &own, &both_copies, Some(Renewed)),
+        ("shortened", serves, &own, &shortened, None),
+        ("a new key", serves, &own, &other, None),
+        ("a further CA", serves, &own, &with_other, None),
+        ("renewed, but another CA is dropped", serves, &with_other, &renewed, None),
+        ("renewed, but damaged", serves, &own, &joined, None),
+        ("its open connections still work", serves, &other, &own, None),
+        ("unchanged", never_served, &own, &own, None),
+        ("the certificates do not verify", never_served, &own, &other, None),
+        ("corrected", never_served, &other, &own, Some(Corrected)),
+        ("repaired", never_served, &joined, &own, Some(Corrected)),
+        ("corrected, but damaged", never_served, &other, &joined, None),
+        ("the expected one is loaded", expects(&of_own), &own, &own, None),
+        ("the operator replaces the pod for the next", expects(&of_own), &own, &renewed, None),
+        ("the expected one is not there yet", expects(&of_own), &other, &renewed, None),
+        ("the expected one has arrived", expects(&of_own), &other, &own, Some(MountedLate)),
+        ("the expected one is damaged", expects(&of_joined), &own, &joined, None),
+        ("nothing is expected", (Rotation::Operator(None), true), &other, &own, None),
+    ];
+    for (what, (rotation, is_unproven), loaded, mounted, expected) in table {
+        let pod = Pod::started(&signer, loaded);
+        pod.issue_all(&signer, mounted);
+        let files = Files {
+            is_unproven,
+            ..pod.files()
+        };
+        assert_eq!(reload(&files, rotation, NOW), expected, "{what}");
+    }
+}
+
+#[test]
+fn whatever_looks_like_a_certificate_and_is_none_is_a_fault() {
+    let (signer, other) = (ca(), ca().pem());
+    let own = signer.pem();
+    let lines = Vec::from_iter(other.split_inclusive('\n'));
+    let without_line = |lost: usize| [&lines[..lost], &lines[lost + 1..]].concat().concat();
+    let mut damaged = Vec::from_iter((0..lines.len()).map(|lost| own.clone() + &without_line(lost)));
+    damaged.extend([
+        own.trim_end().to_owned() + &other,
+        format!("{own}  {other}"),
+        format!("\u{feff}{own}"),
+    ]);
+    let cause = |bundle: &str| {
+        let pod = Pod::started(&signer, &own);
+        pod.issue_all(&signer, bundle);
+        pod.cause()
+    };
+    for bundle in damaged {
+        assert_eq!(
+            cause(&bundle),
+            Some(Cause::FaultyCa(Certificate::Server, DAMAGED)),
+            "{bundle}"
+        );
+    }
+    let commented_out = String::from_iter(lines.iter().map(|line| format!("# {line}")));
+    for bundle in [
+        own.trim_end().to_owned(),
+        (own.clone() + &other).replace('\n', "\r\n"),
+        format!("subject=CN=company\n{own}\n\n{commented_out}"),
     ] {
-        let pod = Pod::started(&loaded, &before);
-        pod.issue_all(&loaded, &mounted);
-        assert_eq!(pod.needs_restart(), expected, "{what}");
+        assert_eq!(cause(&bundle), None, "{bundle}");
     }
 }
 
@@ -278,18 +346,12 @@ fn a_path_length_counts_the_intermediates_below_the_ca() {
 }
 
 #[test]
-fn only_an_etcd_that_has_never_served_is_restarted_for_any_usable_change_of_its_cas() {
-    let (old, new) = (ca(), ca());
-    let pod = Pod::started(&old, &old.pem());
-    let (marker, is_corrected) = (pod.dir.path().join(UNPROVEN), || {
-        has_corrected_ca(&pod.certificates, pod.dir.path(), NOW)
-    });
-    std::fs::write(&marker, "").unwrap();
-    assert!(!is_corrected(), "nothing has changed");
-    pod.issue_all(&old, &new.pem());
-    assert!(!is_corrected(), "the certificates do not verify");
-    pod.issue_all(&new, &new.pem());
-    assert!(is_corrected());
-    std::fs::remove_file(marker).unwrap();
-    assert!(!is_corrected(), "its open connections still work");
+fn a_path_length_above_255_is_no_fault() {
+    let mut params = ca_params("company", 2040);
+    params.is_ca = IsCa::NoCa;
+    // CA:TRUE, pathlen:1000
+    let constraints = vec![0x30, 7, 1, 1, 0xff, 2, 2, 3, 0xe8];
+    params.custom_extensions = vec![CustomExtension::from_oid_content(&[2, 5, 29, 19], constraints)];
+    let root = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
+    assert_eq!(Pod::started(&root, &root.pem()).cause(), None);
 }

@@ -30,7 +30,7 @@ impl Executor {
     /// Tells the launcher to start etcd.
     pub(super) fn start(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<()> {
         // The wait is bounded, so that certificates that have changed since cannot keep the member down. If the right
-        // ones arrive later, `reload_ca_bundle` restarts etcd.
+        // ones arrive later, the check of the certificates restarts etcd.
         anyhow::ensure!(
             self.ctx.age() > CERTIFICATES_TIMEOUT || !self.ctx.config.certificates.are_outdated(),
             "the kubelet has not mounted the current CA certificates yet"

@@ -2,16 +2,13 @@
 //!
 //! They are best effort: each writes its own log line, and none appears in the metrics or in the seat's message.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
-use muster_api::reasons::cure::Installer;
 use muster_membership::timing::FRESHNESS;
-use muster_membership::{Identity, Launcher, MemberId};
+use muster_membership::{Identity, MemberId};
 use tokio::time::timeout;
 
 use super::Executor;
-use crate::pod::trust::{UNPROVEN, has_corrected_ca};
-use crate::sidecar::flags::client_auth::has_replaced_bundle;
 use crate::sidecar::member::LocalMember;
 
 /// How long a removal waits for the entry that follows it.
@@ -29,34 +26,6 @@ impl Executor {
         // Without a launcher, etcd recovers by itself.
         if self.ctx.launcher.send_end().is_ok() {
             // Wait for the exit, so that a final response cannot get the learner promoted.
-            self.exits_within(FRESHNESS).await;
-        }
-    }
-
-    /// Restarts the container of an etcd that trusts the wrong CAs, once the right ones are mounted. etcd never reloads them.
-    ///
-    /// The operator would not replace this pod, whose template names the right bundle. Without the operator, the CAs count as wrong
-    /// if etcd has never served with them, so the restart needs no turn. To the core, this is a crash of etcd.
-    pub(crate) async fn reload_ca_bundle(&self, member: &LocalMember) {
-        let (config, observed) = (&self.ctx.config, &member.observed);
-        if observed.launcher != Launcher::Running || observed.container_ends || !config.certificates.are_used() {
-            return;
-        }
-        let (certificates, run_dir) = (&config.certificates, config.run_dir());
-        if observed
-            .local
-            .seen
-            .as_ref()
-            .is_some_and(|(_, status)| status.leader.is_some())
-        {
-            _ = std::fs::remove_file(run_dir.join(UNPROVEN));
-        }
-        let is_operated = self.ctx.workload.settings().installer == Installer::Operator;
-        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-        let is_corrected = has_replaced_bundle(certificates, run_dir)
-            || (!is_operated && has_corrected_ca(certificates, run_dir, now));
-        if is_corrected && self.ctx.launcher.send_stop().is_ok() {
-            tracing::warn!("etcd was started before the kubelet mounted the current CA certificates; restarting it");
             self.exits_within(FRESHNESS).await;
         }
     }

@@ -22,7 +22,7 @@ use ring::hmac;
 use serde_json::json;
 
 use crate::pod::certificates::Certificates;
-use crate::pod::trust::{LOADED, UNPROVEN, loaded_file};
+use crate::pod::trust::files::{LOADED, UNPROVEN, loaded_file};
 use crate::volume::identity::write_atomically;
 
 /// A year. Default tokens are extended by each use, so existing clients may never log in a second time. A token is useless
@@ -84,13 +84,6 @@ fn gateway_flags(certificates: &Certificates, dir: &Path) -> anyhow::Result<[Str
     ])
 }
 
-/// True if etcd was started with the wrong CA bundle, and the kubelet has mounted the right one since.
-pub(crate) fn has_replaced_bundle(certificates: &Certificates, dir: &Path) -> bool {
-    let trusted = fs::read_to_string(dir.join(TRUSTED)).unwrap_or_default();
-    let is_wrong = |(_gateway, bundle): (&str, &str)| !certificates.expects(bundle.as_bytes());
-    trusted.split_once(END_OF_CERTIFICATE).is_some_and(is_wrong) && !certificates.are_outdated()
-}
-
 /// A certificate that never expires, followed by its key.
 fn nameless_pair() -> Result<String, rcgen::Error> {
     let (mut params, key) = (CertificateParams::default(), KeyPair::generate()?);
@@ -146,27 +139,6 @@ fn keep(dir: &Path, name: &str, content: &[u8]) -> anyhow::Result<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_bundle_is_replaced_only_by_the_expected_one_and_only_until_the_next_start() {
-        let dir = tempfile::tempdir().unwrap();
-        let certificates = Certificates::of_folder("db.ns.svc", dir.path()).trusting("ours");
-        let mounted = certificates.path(Certificate::Server, "ca.crt");
-        fs::create_dir(mounted.parent().unwrap()).unwrap();
-        let replaced_by = |bundle: &str| {
-            fs::write(&mounted, bundle).unwrap();
-            has_replaced_bundle(&certificates, dir.path())
-        };
-        let start = || prepare(&certificates, dir.path(), &[], None).unwrap();
-        assert!(!replaced_by("ours") && !replaced_by("foreign"));
-        start();
-        assert!(!replaced_by("foreign") && !replaced_by("the next"));
-        assert!(replaced_by("ours"));
-        start();
-        assert!(!replaced_by("ours"));
-        // The operator replaces the pod for the next bundle.
-        assert!(!replaced_by("the next"));
-    }
 
     #[test]
     fn tokens_are_signed_if_there_is_a_key_and_the_spec_chooses_nothing_else() {

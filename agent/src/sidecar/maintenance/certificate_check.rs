@@ -1,4 +1,4 @@
-//! Notices a mounted certificate that [does not verify](crate::pod::trust), and makes etcd load a CA that was renewed with its key.
+//! Notices a mounted certificate that [does not verify](crate::pod::trust), and restarts etcd to [load its CAs](reload).
 //!
 //! A certificate that does not verify is only reported. It restarts nothing and fails no probe, because all members would do so at
 //! once, and the open connections still work.
@@ -13,11 +13,14 @@ use tokio::sync::watch;
 use super::planned_restart;
 use super::task::Task;
 use crate::net::backoff::Backoff;
-use crate::pod::trust::{Cause, Unusable, find_unusable, has_renewed_ca};
+use crate::pod::trust::files::{Files, UNPROVEN};
+use crate::pod::trust::reload::{Reload, Rotation, reload};
+use crate::pod::trust::{Cause, Unusable, find_unusable};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
-/// The interval between checks. A fault counts at the second, because the Secrets and their files do not all change at one moment.
+/// The interval between checks. A finding counts at the second, because the Secrets and their files do not all change at one moment,
+/// and an agent whose own `ca.crt` was wrong needs time to see that etcd serves.
 const INTERVAL: Duration = Duration::from_secs(10);
 /// The longest pause between two requests for a restart. While one waits, the agent reads the API server every second.
 const LONGEST_PAUSE: Duration = Duration::from_secs(300);
@@ -30,10 +33,10 @@ pub(super) struct CertificateCheck {
     last: Option<Unusable>,
     /// The last fault that two checks in a row have found, until one finds none.
     confirmed: Option<Unusable>,
-    /// Whether the last check found a renewed CA.
-    was_renewed: bool,
-    /// Its input says whether two checks in a row have.
-    reload: Task<bool>,
+    /// Why etcd had to restart at the last check.
+    last_reload: Option<Reload>,
+    /// Its input says whether two checks in a row have found a renewed CA.
+    restart_in_turn: Task<bool>,
 }
 
 impl CertificateCheck {
@@ -43,30 +46,49 @@ impl CertificateCheck {
             checked_at: None,
             last: None,
             confirmed: None,
-            was_renewed: false,
-            reload: Task::spawn(|is_due| reload(ctx.clone(), is_due)),
+            last_reload: None,
+            restart_in_turn: Task::spawn(|is_due| restart_in_turn(ctx.clone(), is_due)),
         }
     }
 
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
-        let config = &self.ctx.config;
-        let is_due = self.checked_at.is_none_or(|at| view.now.since(at) >= INTERVAL);
-        if !is_due || !config.certificates.are_used() {
+        let (config, observed) = (&self.ctx.config, view.observed);
+        if !config.certificates.are_used() {
             return;
         }
-        let run_dir = (view.observed.launcher == Launcher::Running).then(|| config.run_dir());
-        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-        let found = find_unusable(&config.certificates, run_dir, now);
+        let run_dir = (observed.launcher == Launcher::Running).then(|| config.run_dir());
+        let has_served = (observed.local.seen.as_ref()).is_some_and(|(_, status)| status.leader.is_some());
+        match run_dir {
+            Some(dir) if has_served => _ = std::fs::remove_file(dir.join(UNPROVEN)),
+            Some(_) => {}
+            None => self.last_reload = None,
+        }
+        if self.checked_at.is_some_and(|at| view.now.since(at) < INTERVAL) {
+            return;
+        }
+        self.checked_at = Some(view.now);
+        let files = Files::read(&config.certificates, run_dir);
+        let found = find_unusable(&files, since_epoch());
         if found.is_none() || found == self.last {
             self.confirmed.clone_from(&found);
         }
-        // The operator rotates CAs with rollouts of its own.
-        let is_operated = self.ctx.workload.settings().installer == Installer::Operator;
-        let is_renewed = !is_operated && needs_restart(&self.ctx) && run_dir.is_some();
-        self.reload.set(is_renewed && self.was_renewed);
-        self.was_renewed = is_renewed;
         self.last = found;
-        self.checked_at = Some(view.now);
+        let reload = due_reload(&self.ctx, &files);
+        let is_confirmed = reload == self.last_reload && !observed.container_ends;
+        self.last_reload = reload;
+        self.restart(if is_confirmed { reload } else { None });
+    }
+
+    /// Restarts etcd, or asks for its turn. To the core, a restart without a turn is a crash of etcd.
+    fn restart(&mut self, reload: Option<Reload>) {
+        self.restart_in_turn.set(reload.is_some_and(Reload::needs_turn));
+        if let Some(reload) = reload
+            && !reload.needs_turn()
+            && self.ctx.launcher.send_stop().is_ok()
+        {
+            tracing::warn!("{reload}: restarting etcd");
+            self.last_reload = None;
+        }
     }
 
     /// The fault and its cure, if there is one.
@@ -89,19 +111,28 @@ impl CertificateCheck {
     }
 }
 
-/// Whether a restart would prolong etcd's trust. If a certificate does not verify, the others would refuse the restarted member.
-fn needs_restart(ctx: &Context) -> bool {
-    let certificates = &ctx.config.certificates;
-    let run_dir = ctx.config.run_dir();
-    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-    has_renewed_ca(certificates, run_dir, now) && find_unusable(certificates, Some(run_dir), now).is_none()
+fn since_epoch() -> Duration {
+    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
+}
+
+fn due_reload(ctx: &Context, files: &Files) -> Option<Reload> {
+    let trust = ctx.config.certificates.trust();
+    let rotation = if trust.is_some() || ctx.workload.settings().installer == Installer::Operator {
+        Rotation::Operator(trust)
+    } else {
+        Rotation::External
+    };
+    reload(files, rotation, since_epoch())
 }
 
 /// Asks for a restart in turn for as long as one is due.
-async fn reload(ctx: Arc<Context>, mut is_due: watch::Receiver<bool>) {
+async fn restart_in_turn(ctx: Arc<Context>, mut is_due: watch::Receiver<bool>) {
     let mut backoff = Backoff::with_jitter(INTERVAL, LONGEST_PAUSE);
     while is_due.wait_for(|is_due| *is_due).await.is_ok() {
-        if needs_restart(&ctx) {
+        // The input may be from before the last restart.
+        let files = Files::read(&ctx.config.certificates, Some(ctx.config.run_dir()));
+        if let Some(reload) = due_reload(&ctx, &files).filter(|reload| reload.needs_turn()) {
+            tracing::info!("{reload}: restarting etcd in its turn");
             match planned_restart::restart(&ctx, RestartPurpose::RenewedCa, async { Ok(()) }).await {
                 Ok(()) => {
                     tracing::info!("etcd has loaded the renewed CA certificate");

@@ -9,7 +9,7 @@ use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::metrics::{MetricType, TypedMetric};
 
 use crate::pod::certificates::{Certificates, Validity};
-use crate::pod::trust::{LOADED, loaded_file};
+use crate::pod::trust::files::{LOADED, loaded_file};
 
 /// A collector that reads the files at each scrape, because the kubelet may replace them at any time.
 #[derive(Debug)]

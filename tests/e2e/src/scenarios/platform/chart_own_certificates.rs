@@ -9,12 +9,15 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::false_alarms;
 use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::steps::etcd_of;
 use crate::wait::{holds, secs, until};
 
 #[rustfmt::skip]
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-brought-certificates", "the refusal of Bitnami's auth.client.existingSecret leads to settings with which that client gets in", brought).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-faulty-ca", "a renewed CA without CA:TRUE is named, and a single member keeps serving", faulty_ca).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-damaged-ca", "so is a renewed ca.crt of two files that were joined without a newline", damaged_ca).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-unverified-etcd", "an agent that could not verify its etcd does not restart it once ca.crt is corrected", unverified_etcd).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-corrected-ca", "a member of three that has started with such a CA returns with its ephemeral data once ca.crt is corrected", corrected_for_three).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-corrected-ca-single", "the same with a single member", corrected_for_one).needs(&[Tool::Helm]).within(600),
 ];
@@ -82,31 +85,74 @@ async fn with_own_ca(cx: &Ctx, size: u32) -> Result<(Shell<'_>, Cluster<'_>)> {
     Ok((shell, filled(cx, size).await?))
 }
 
-/// Renews the CA with its key and this extension, and has the kubelet mount it at once.
-async fn renew_ca(shell: &Shell<'_>, days: u32, extension: &str) -> Result<()> {
+/// The script that renews the CA with its key and this extension.
+fn renewal(days: u32, extension: &str) -> String {
+    format!(
+        "openssl req -new -key ca.key -subj /CN=company |
+          openssl x509 -req -signkey ca.key -days {days} -extfile <(echo {extension}) -out ca.crt"
+    )
+}
+
+/// Runs a script that writes `ca.crt`, puts that into the `secrets`, and has the kubelet mount it at once.
+async fn mount_ca(shell: &Shell<'_>, script: &str, secrets: &str) -> Result<()> {
     let script = format!(
-        r#"openssl req -new -key ca.key -subj /CN=company |
-          openssl x509 -req -signkey ca.key -days {days} -extfile <(echo {extension}) -out ca.crt
-        kubectl patch secret etcd-server etcd-peer etcd-agent -p "$(jq -n --rawfile ca ca.crt '{{stringData: {{"ca.crt": $ca}}}}')"
+        r#"{script}
+        kubectl patch secret {secrets} -p "$(jq -n --rawfile ca ca.crt '{{stringData: {{"ca.crt": $ca}}}}')"
         sleep 1
-        kubectl annotate pods --selector etcd.etcd.io/cluster=etcd --overwrite renewed={days}"#
+        kubectl annotate pods --selector etcd.etcd.io/cluster=etcd --overwrite mounted=$(date +%s%N)"#
     );
     shell.run(&script).await.map(drop)
 }
 
+const ALL_SECRETS: &str = "etcd-server etcd-peer etcd-agent";
 const FAULTY: &str = "subjectKeyIdentifier=hash";
+const SOUND: &str = "basicConstraints=CA:TRUE";
 
 async fn faulty_ca(cx: &Ctx) -> Result<()> {
+    keeps_serving(cx, &renewal(60, FAULTY), "CA:TRUE").await
+}
+
+async fn damaged_ca(cx: &Ctx) -> Result<()> {
+    let renewal = renewal(60, SOUND);
+    let join = format!(r#"old=$(cat ca.crt); {renewal}; new=$(cat ca.crt); echo "$new$old" > ca.crt"#);
+    keeps_serving(cx, &join, "is damaged").await
+}
+
+/// A single member gets the `ca.crt` that `script` writes, and reports it with these `words`.
+async fn keeps_serving(cx: &Ctx, script: &str, words: &str) -> Result<()> {
     let (shell, cluster) = with_own_ca(cx, 1).await?;
-    renew_ca(&shell, 60, FAULTY).await?;
+    mount_ca(&shell, script, ALL_SECRETS).await?;
     holds("new clients to get in", secs(45), async || {
         cluster.check_data("before").await
     })
     .await?;
     let notes = false_alarms::recorded(cx, Reason::CertificateUnusable).await?;
     cx.note(notes.concat());
-    ensure!(notes.iter().any(|note| note.contains("CA:TRUE")), "{notes:?}");
+    ensure!(notes.iter().any(|note| note.contains(words)), "{notes:?}");
     Ok(())
+}
+
+async fn unverified_etcd(cx: &Ctx) -> Result<()> {
+    let (shell, cluster) = with_own_ca(cx, 1).await?;
+    let other =
+        "mv ca.crt own.crt; openssl req -x509 -newkey rsa:2048 -nodes -keyout other.key -subj /CN=other -out ca.crt";
+    mount_ca(&shell, other, "etcd-agent").await?;
+    tokio::time::sleep(secs(5)).await;
+    cx.fault(&format!("kill {} etcd", cluster.path(0))).await?;
+    tokio::time::sleep(secs(5)).await;
+    until("the data", secs(60), async || cluster.check_data("before").await).await?;
+    let process = etcd_of(&cluster, 0)?.pid;
+    cx.step("the agent sees the correction before it gets a response from etcd");
+    cx.fault(&format!("stop {} etcd etcd", cluster.path(0))).await?;
+    mount_ca(&shell, "cat own.crt >> ca.crt", ALL_SECRETS).await?;
+    tokio::time::sleep(secs(4)).await;
+    cx.fault(&format!("cont {} etcd", cluster.path(0))).await?;
+    holds("etcd to keep running", secs(45), async || {
+        ensure!(etcd_of(&cluster, 0)?.pid == process, "it was restarted");
+        Ok(())
+    })
+    .await?;
+    cluster.check_data("before").await
 }
 
 async fn corrected_for_three(cx: &Ctx) -> Result<()> {
@@ -120,7 +166,7 @@ async fn corrected_for_one(cx: &Ctx) -> Result<()> {
 async fn corrected(cx: &Ctx, size: u32) -> Result<()> {
     let (shell, cluster) = with_own_ca(cx, size).await?;
     let (before, pods) = (cluster.converged(size, secs(30)).await?, cluster.uids().await?);
-    renew_ca(&shell, 60, FAULTY).await?;
+    mount_ca(&shell, &renewal(60, FAULTY), ALL_SECRETS).await?;
     tokio::time::sleep(secs(5)).await;
     cx.fault(&format!("kill {} etcd", cluster.path(0))).await?;
     holds("the restarted member to refuse clients", secs(25), async || {
@@ -128,7 +174,7 @@ async fn corrected(cx: &Ctx, size: u32) -> Result<()> {
         Ok(())
     })
     .await?;
-    renew_ca(&shell, 90, "basicConstraints=CA:TRUE").await?;
+    mount_ca(&shell, &renewal(90, SOUND), ALL_SECRETS).await?;
     let began = std::time::Instant::now();
     until("the data", secs(MOUNT_SECONDS), async || {
         cluster.check_data("before").await
