@@ -148,25 +148,12 @@ impl Comparer {
 
     async fn pair(&self, anchor: &Anchor<'_>, other: &Voter, with_hashes: bool) -> (MemberId, Option<Found>) {
         let reads = self.read_in_turn(anchor.voter, other).await;
-        let revision = reads.highest_revision();
-        let found = match reads.agreement() {
-            None => None,
-            Some(Agreement::Differs) => Some((Likeness::OtherRevision, revision)),
-            Some(Agreement::Agrees) => {
-                let by_hash = if with_hashes {
-                    self.hashes(anchor, other).await
-                } else {
-                    None
-                };
-                let by_revision = if reads.is_proven() {
-                    Likeness::SameRevision
-                } else {
-                    Likeness::Unproven
-                };
-                by_hash.or(Some((by_revision, revision)))
-            }
+        let by_hash = if with_hashes && reads.agreement() == Some(Agreement::Agrees) {
+            self.hashes(anchor, other).await
+        } else {
+            Ok(None)
         };
-        (other.identity.member, found)
+        (other.identity.member, conclude(&reads, by_hash))
     }
 
     /// Reads until there are enough reads, one fails, or the time is up. After a finding, only a proof is enough.
@@ -186,7 +173,10 @@ impl Comparer {
 
     /// Compares the present hashes of small databases, and otherwise those of the last compaction. Other versions of etcd may hash
     /// differently.
-    async fn hashes(&self, anchor: &Anchor<'_>, other: &Voter) -> Option<Found> {
+    ///
+    /// # Errors
+    /// The hashes differ, and a member does not say whether it has keys.
+    async fn hashes(&self, anchor: &Anchor<'_>, other: &Voter) -> Result<Option<Found>, Failure> {
         let own = anchor
             .hash
             .get_or_init(|| self.present_hash(anchor.voter, anchor.revision));
@@ -199,8 +189,12 @@ impl Comparer {
             } else {
                 Likeness::OtherHash
             };
-            return Some((likeness, anchor.revision));
+            return Ok(Some((likeness, anchor.revision)));
         }
+        Ok(self.hashes_of_compaction(anchor, other).await)
+    }
+
+    async fn hashes_of_compaction(&self, anchor: &Anchor<'_>, other: &Voter) -> Option<Found> {
         if self.own_hashes.is_empty() {
             return None;
         }
@@ -227,13 +221,13 @@ impl Comparer {
 
     /// Whether neither member had a key. The hash of an empty store includes what a running compaction has yet to delete
     /// (`WriteKeyValue` in etcd's `mvcc/hash.go`), so it can differ between sound members.
-    async fn are_empty(&self, voters: [&Voter; 2], revision: i64) -> Option<bool> {
+    async fn are_empty(&self, voters: [&Voter; 2], revision: i64) -> Result<bool, Failure> {
         for voter in voters {
-            if self.ctx.etcd.has_keys(&voter.url, revision, READ_TIMEOUT).await.ok()? {
-                return Some(false);
+            if self.ctx.etcd.has_keys(&voter.url, revision, READ_TIMEOUT).await? {
+                return Ok(false);
             }
         }
-        Some(true)
+        Ok(true)
     }
 
     /// The member's version and hash, unless computing that would make its clients wait.
@@ -253,5 +247,30 @@ impl Comparer {
         }
         let report = report_of(&self.ctx.config, &voter.url, voter.identity).await.ok()?;
         Some((report.version, report.data_hashes))
+    }
+}
+
+/// The result for a pair. `None` if it was not compared, which includes hashes that differ for an unknown cause.
+fn conclude(reads: &AlternatingReads, by_hash: Result<Option<Found>, Failure>) -> Option<Found> {
+    let by_revision = match reads.agreement()? {
+        Agreement::Differs => Likeness::OtherRevision,
+        Agreement::Agrees if reads.is_proven() => Likeness::SameRevision,
+        Agreement::Agrees => Likeness::Unproven,
+    };
+    by_hash.ok()?.or(Some((by_revision, reads.highest_revision())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn equal_revisions_are_no_agreement_if_a_difference_of_the_hashes_is_unexplained() {
+        let mut reads = AlternatingReads::default();
+        reads.alternate([(), ()], true, |()| async { Some(7) }).await;
+        assert_eq!(conclude(&reads, Ok(None)), Some((Likeness::SameRevision, 7)));
+        let other = Some((Likeness::OtherHash, 5));
+        assert_eq!(conclude(&reads, Ok(other)), other);
+        assert_eq!(conclude(&reads, Err(Failure::Unknown("timed out".into()))), None);
     }
 }
