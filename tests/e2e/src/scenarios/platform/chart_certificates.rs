@@ -1,7 +1,10 @@
 //! The etcd chart with cert-manager, when the CA changes or there is no common one.
 
+use std::path::PathBuf;
+
 use anyhow::{Context as _, Result, ensure};
 use muster_api::Reason;
+use muster_api::protocol::names::DATA_DIR;
 use serde_json::json;
 
 use super::shell::{CHART_GUIDE, Shell, code};
@@ -11,6 +14,7 @@ use crate::helm::Helm;
 use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::steps::etcd_of;
 use crate::scenarios::shared::tls;
 use crate::wait::{holds, secs, until};
 use crate::{agent, false_alarms};
@@ -93,6 +97,7 @@ async fn new_ca_without_persistence(cx: &Ctx) -> Result<()> {
     })
     .await?;
     let shell = Shell::new(cx, &[]).await?;
+    plant_archive(&cluster)?;
     shell.run(&code(cx, page, "kubectl debug")?).await?;
     cx.kubectl
         .run_line("rollout status statefulset etcd --timeout=3m")
@@ -100,6 +105,14 @@ async fn new_ca_without_persistence(cx: &Ctx) -> Result<()> {
     let after = cluster.converged(3, secs(60)).await?;
     ensure!(after.cluster_id == before.cluster_id, "{before:?} became {after:?}");
     cluster.check_data("before").await
+}
+
+/// Creates the directory of a past repair on the volume of seat 0, of which `doctor` warns.
+fn plant_archive(cluster: &Cluster<'_>) -> Result<PathBuf> {
+    let process = etcd_of(cluster, 0)?.folder();
+    let archive = process.join(format!("root{DATA_DIR}/archive/1-differs"));
+    std::fs::create_dir_all(&archive)?;
+    Ok(archive)
 }
 
 /// Installs the chart with a CA that has cert-manager's defaults, and renews that. Returns the message that each seat ends up with.
@@ -160,7 +173,10 @@ async fn prolonged_ca(cx: &Ctx) -> Result<()> {
     let verify = code(cx, CHART_GUIDE, "openssl verify")?
         .replace("CA_SECRET", "company")
         .replace("NAME", "etcd");
-    shell.run(&verify).await?;
+    let archive = plant_archive(&cluster)?;
+    let reasons = shell.run(&verify).await?;
+    ensure!(reasons.matches("Serving").count() == 3, "{reasons}");
+    std::fs::remove_dir(archive)?;
     let old = tls::secret(cx, "company").await?;
     let edit = json!({ "spec": { "duration": "87600h", "privateKey": { "rotationPolicy": "Never" } } });
     let patch = format!("patch certificate company --type=merge --patch {edit}");
