@@ -4,7 +4,7 @@
 //!
 //! Nothing happens unless the member is *outvoted*: a majority of all voters agrees on other data.
 //!
-//! 1. Its pod fails the readiness probe, and it transfers leadership to a member of that majority.
+//! 1. Its pod fails the readiness probe, and it transfers leadership to a member of that majority, or else to one that has replaced them.
 //! 2. It claims a turn once that majority serves, no other member is about to stop, and no seat is joining.
 //! 3. It takes the turn and stops etcd if that still holds after the claim, and a comparison after the claim proves the majority again.
 //! 4. It archives its data if step 2 still holds. Otherwise etcd resumes. `starting::join` continues with the empty volume.
@@ -15,6 +15,8 @@
 //! - No voter leaves on the strength of an outvoted one ([`Observed::staying`]). An agent that decided to leave before the finding was
 //!   reported may still act, so a majority with an unwanted seat counts only after [`TIME_TO_SETTLE`].
 
+use std::collections::BTreeSet;
+
 use muster_reasons::Reason;
 
 use crate::advice;
@@ -23,8 +25,8 @@ use crate::recovery::rollback;
 use crate::timing::{ASK_INTERVAL, REST_INTERVAL, TIME_TO_DRAIN, TIME_TO_SET_ASIDE, TIME_TO_SETTLE};
 use crate::transferee;
 use crate::types::{
-    Action, ArchiveReason, Attempts, Birth, BirthPhase, Demand, Difference, Draft, EtcdStatus, Identity, MemberList,
-    Memory, Need, Observed, Phase, Repair, Seat, Stop, Time, Turn, Wanted,
+    Action, ArchiveReason, Attempts, Birth, BirthPhase, Demand, Difference, Draft, EtcdStatus, Identity, MemberId,
+    MemberList, Memory, Need, Observed, Phase, Repair, Seat, Stop, Time, Turn, Wanted,
 };
 
 /// What the finding means for the member, and what to do about it. `None` without a finding.
@@ -32,6 +34,11 @@ use crate::types::{
 pub fn describe(observed: &Observed) -> Option<String> {
     let difference = observed.own_difference()?;
     if !difference.is_outvoted() {
+        if let Some(seat) = outvoted_seat(observed) {
+            return Some(format!(
+                "its data differs from that of {seat}, which a majority has outvoted, so that member is the one to repair"
+            ));
+        }
         return Some(format!(
             "its data differs from other members' at revision {}, and no majority agrees, so clients get different results: \
              restore a snapshot (docs/troubleshooting/failure-modes.md)",
@@ -43,6 +50,12 @@ pub fn describe(observed: &Observed) -> Option<String> {
         None => "it will set that data aside and rejoin as a new member".into(),
     };
     Some(message(difference, &next))
+}
+
+/// Another seat that was outvoted at the last poll. Its majority may have lost members since, which leaves a tie.
+fn outvoted_seat(observed: &Observed) -> Option<Seat> {
+    let (at, peers) = observed.peers.seen.as_ref()?;
+    peers.keys().copied().find(|seat| observed.is_outvoted(*seat, *at))
 }
 
 fn message(difference: &Difference, next: &str) -> String {
@@ -77,16 +90,10 @@ pub(crate) fn step_down(observed: &Observed, status: &EtcdStatus, memory: &mut M
         return Some(Draft::read(needs(difference)));
     }
     let list = observed.local_list.as_ref()?;
-    let to = if observed.peers.fresh(now).is_some() {
-        let mut candidates = transferee::candidates(observed, status, list, now, |seat| {
-            observed.stop_of(seat, now) != Stop::Imminent
-        });
-        candidates.retain(|candidate| difference.majority.contains(&candidate.id));
-        transferee::choose(&candidates)?
-    } else {
-        // Without the API server the pods are unknown, but etcd needs only an ID.
-        *difference.majority.iter().find(|id| list.members.contains_key(id))?
-    };
+    // The majority's members may have been replaced since. A seat joins under no outvoted leader, so the new ones have that data too.
+    let to = [&difference.majority, &difference.from]
+        .into_iter()
+        .find_map(|members| successor_among(members, observed, status, list, now))?;
     // An attempt that fails blocks all writes for an election timeout.
     if memory.transfer_attempts.is_some_and(|attempts| !attempts.again(now)) {
         return None;
@@ -99,6 +106,24 @@ pub(crate) fn step_down(observed: &Observed, status: &EtcdStatus, memory: &mut M
         why,
         [Action::MoveLeader { to }],
     ))
+}
+
+fn successor_among(
+    members: &BTreeSet<MemberId>,
+    observed: &Observed,
+    status: &EtcdStatus,
+    list: &MemberList,
+    now: Time,
+) -> Option<MemberId> {
+    if observed.peers.fresh(now).is_none() {
+        // Without the API server the pods are unknown, but etcd needs only an ID.
+        return members.iter().find(|id| list.members.contains_key(id)).copied();
+    }
+    let mut candidates = transferee::candidates(observed, status, list, now, |seat| {
+        observed.stop_of(seat, now) != Stop::Imminent
+    });
+    candidates.retain(|candidate| members.contains(&candidate.id));
+    transferee::choose(&candidates)
 }
 
 /// Takes the turn, and stops etcd. `None` unless the member is outvoted and may set its data aside.
@@ -184,13 +209,15 @@ pub(crate) fn beside(draft: &mut Draft, observed: &Observed, memory: &mut Memory
     {
         (draft.reason, draft.why) = (Some(Reason::MembersDiffer), why);
     }
+    if observed.own_difference().is_some() {
+        draft.needs.insert(Need::Peers);
+    }
     if observed.outvoted().is_none() {
         (memory.outvoted_since, memory.transfer_attempts) = (None, None);
         return;
     }
     memory.outvoted_since.get_or_insert(now);
     draft.drains |= !all_others_are_outvoted(observed, now);
-    draft.needs.insert(Need::Peers);
 }
 
 /// Findings from different times can contradict each other, and must not empty the Service.

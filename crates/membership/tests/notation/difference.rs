@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! differs: from a1 a2 | from a1 a2, proven | without a majority | no      `proven` by a comparison that began now
+//! differs: from a1 a2, and from b2                                        b2 has joined since that majority was found
 //! repair: allowed | forbidden | no space
 //! pod 0: …, outvoted | unverified
 //! ```
@@ -23,16 +24,22 @@ pub(super) fn change(o: &mut Observed, key: &str, value: &str, now: Time) -> Res
         };
         return Ok(());
     }
+    let (value, newer) = value.split_once(", and from ").unwrap_or((value, ""));
+    let ids = |members: &str| -> Result<BTreeSet<_>, String> {
+        members
+            .split_whitespace()
+            .map(|member| id(member).map(MemberId))
+            .collect()
+    };
     let members = value
         .trim_end_matches(", proven")
         .strip_prefix("from ")
         .unwrap_or_default();
-    let majority = members.split_whitespace().map(|member| id(member).map(MemberId));
-    let majority: BTreeSet<_> = majority.collect::<Result<_, _>>()?;
+    let majority = ids(members)?;
     let difference = Difference {
         identity: o.disk.wal.ok_or("`volume` comes first")?,
         revision: 150,
-        from: majority.clone(),
+        from: &majority | &ids(newer)?,
         by_hash: false,
         majority,
         proven_at: value.ends_with(", proven").then_some(now),

@@ -1,5 +1,5 @@
 //! A separate model for volumes with different data: the members compare, and those that a majority outvotes rejoin, while the leader
-//! changes, pods are deleted, and the cluster grows or shrinks.
+//! changes, pods are deleted with or without their data, and the cluster grows or shrinks.
 //!
 //! An agent decides, and its report and its action follow in a later move. A comparison may miss a difference between two other members.
 
@@ -84,6 +84,8 @@ pub struct Events {
     pub elections: u8,
     /// Deletions of a pod.
     pub deletions: u8,
+    /// Deletions of a majority member's pod that lose its data, once every member has been compared.
+    pub losses: u8,
     /// The size to which the cluster may be scaled.
     pub size: Option<usize>,
 }
@@ -255,6 +257,27 @@ impl World {
                 next.events.deletions -= 1;
                 next.seats[number].is_deleted = true;
                 worlds.push(next);
+            }
+        }
+        // A rollout waits for the pod that it has replaced last.
+        let is_calm = |seat: &Seat| {
+            seat.is_verified && seat.etcd == Etcd::Runs && !has_decided(seat) && seat.notes.repair_turn.is_none()
+        };
+        if self.events.losses > 0 && self.seats.iter().all(is_calm) {
+            for number in self.running().filter(|number| self.seats[*number].data == self.right) {
+                let mut next = self.clone();
+                next.events.losses -= 1;
+                next.seats[number] = Seat {
+                    is_listed: true,
+                    generation: self.seats[number].generation + 1,
+                    ..Seat::new(None)
+                };
+                if self.leader == number {
+                    // etcd chooses its successor itself.
+                    worlds.extend(next.running().map(|leader| Self { leader, ..next.clone() }));
+                } else {
+                    worlds.push(next);
+                }
             }
         }
         if let Some(size) = self.events.size {

@@ -7,6 +7,7 @@ fn events(elections: u8, deletions: u8, size: Option<usize>) -> Events {
     Events {
         elections,
         deletions,
+        losses: 0,
         size,
     }
 }
@@ -27,6 +28,16 @@ fn an_outvoted_member_rejoins_while_the_cluster_is_scaled() {
     holds(&[1, 0, 0], events(1, 0, Some(4)));
     holds(&[1, 0, 0], events(1, 0, Some(2)));
     holds(&[0, 0, 1], events(1, 0, Some(2)));
+}
+
+#[test]
+fn an_outvoted_member_rejoins_although_the_majority_is_replaced() {
+    let events = Events {
+        losses: 2,
+        ..events(1, 0, None)
+    };
+    holds(&[1, 0, 0], events);
+    holds(&[0, 0, 1], events);
 }
 
 #[test]

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use muster_api::Reason;
+use muster_api::protocol::workload::SICK_MEMBER_POLICY;
 use serde_json::json;
 use tokio::time::{sleep, timeout};
 
@@ -18,9 +19,10 @@ use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::backups::{run_schedule, volume};
 use crate::scenarios::shared::many_keys::fill;
 use crate::scenarios::shared::plugin::Plugin;
-use crate::scenarios::shared::writers;
+use crate::scenarios::shared::volumes::lose_volume;
+use crate::scenarios::shared::{steps, writers};
 use crate::wait::{holds, secs, until};
-use crate::{etcd, false_alarms};
+use crate::{agent, etcd, false_alarms};
 
 #[rustfmt::skip]
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -30,6 +32,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "uneven-copies-equal-revisions", "the copies differ at equal revisions, and that member may win the election", equal_revisions).every_version().within(600),
     scenario!(Hard, "uneven-copies-three", "all three copies differ: no data is set aside, and all pods are ready", three_copies).within(600),
     scenario!(Hard, "uneven-copies-report", "with sickMemberPolicy Report, the member stays out of the Service, does not lead, and gives its data to no new member", only_reported).within(600),
+    scenario!(Hard, "outvoted-leader", "a member with other data leads after the majority's members were replaced: it hands over, and all get the majority's data", outvoted_leader).within(600),
+    scenario!(Hard, "chart-outvoted-leader", "the same with the etcd chart", outvoted_leader_in_chart).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-copies-differ", "with the etcd chart and a password, the member replaces itself too", in_chart).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-copies-report", "the same with sickMemberPolicy Report: no snapshot comes from that member, and an Event has the cure", reported_in_chart).needs(&[Tool::Helm]).within(600),
 ];
@@ -176,6 +180,63 @@ async fn only_reported(cx: &Ctx) -> Result<()> {
     plugin.follow(&said, "replace").await?;
     let after = new_members(&cluster, &before, 5, &[0]).await?;
     cluster.reported(&after).await
+}
+
+async fn outvoted_leader(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    let mut manifest = cluster.manifest(3);
+    manifest["spec"]["sickMemberPolicy"] = "Report".into();
+    cx.kubectl.apply(&manifest).await?;
+    let before = cluster.converged(3, secs(180)).await?;
+    replace_the_majority(cluster).await?;
+    steps::patch(&cluster, &json!({ "sickMemberPolicy": null })).await?;
+    new_members(&cluster, &before, 3, &[0, 1, 2]).await.map(drop)
+}
+
+async fn outvoted_leader_in_chart(cx: &Ctx) -> Result<()> {
+    let (cluster, before) = install_chart(cx, ",sickMemberPolicy=Report").await?;
+    replace_the_majority(cluster).await?;
+    let annotate = format!("annotate statefulset etcd {SICK_MEMBER_POLICY}-");
+    cx.kubectl.run_line(&annotate).await?;
+    new_members(&cluster, &before, 3, &[0, 1, 2]).await.map(drop)
+}
+
+/// Seat 0 is outvoted, and leads once seats 2 and 1 have lost their data in turn, as in a rollout without persistence. Only the policy
+/// `Report` keeps it from being repaired first.
+async fn replace_the_majority(cluster: Cluster<'_>) -> Result<()> {
+    let cx = cluster.cx;
+    restore_uneven(cluster, &[0], &[1, 2], NO_OPS_WITH_LOGINS).await?;
+    start(&cluster, 0).await?;
+    until("seat 0 to be outvoted", secs(60), async || {
+        let report = agent::status(&cluster.pod(0).await?.ip.context("no address")?).await?;
+        ensure!(report["outvoted"] == true, "{}", report["why"]);
+        Ok(())
+    })
+    .await?;
+    let majority_serves = async || {
+        let ready = Vec::from_iter(cluster.pods().await?.values().map(|pod| pod.ready));
+        ensure!(ready == [false, true, true], "{ready:?}");
+        Ok(())
+    };
+    cluster.lead_from(1).await?;
+    // Seat 0 must not find a majority with the new member, as it would after some seconds.
+    let cut = format!("{} {}", cluster.end(&[0]), cluster.end(&[1]));
+    cx.fault_at_end(&format!("heal {cut}"));
+    cx.fault(&format!("cut {cut} --ports 2379")).await?;
+    lose_volume(&cluster, 2).await?;
+    until("a new member of seat 2", secs(90), majority_serves).await?;
+    cluster.lead_from(2).await?;
+    for container in ["agent", "etcd"] {
+        cx.fault(&format!("stop {} {container}", cluster.path(1))).await?;
+    }
+    cx.step("seat 0 is made the leader");
+    let leader = cluster.address(2).await?;
+    let members = cx.world.etcd.view(&leader).await?.members;
+    let odd = members.iter().find(|member| member.name == cluster.seat(0));
+    cx.world.etcd.move_leader(&leader, odd.context("no member")?.id).await?;
+    cx.fault(&format!("heal {cut}")).await?;
+    lose_volume(&cluster, 1).await?;
+    until("a new member of seat 1", secs(90), majority_serves).await
 }
 
 async fn install_chart<'a>(cx: &'a Ctx, values: &str) -> Result<(Cluster<'a>, Settled)> {
