@@ -25,6 +25,7 @@ mod look;
 mod new_file;
 mod objects;
 mod output;
+mod patience;
 mod pod;
 mod postponed_compaction;
 mod release;

@@ -14,6 +14,7 @@ use muster_api::protocol::names::{BACKUP_MANUAL, BACKUP_SCHEDULE};
 use crate::kubernetes::{ApiAccess, ask};
 use crate::objects::cluster;
 use crate::output::{print, tell};
+use crate::patience::{LONGEST_JOB, Patience};
 use crate::text::bytes;
 
 /// Interval between polls of the EtcdBackup.
@@ -49,7 +50,8 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> 
     let made = ask("create the EtcdBackup", backups.create(&PostParams::default(), &backup)).await?;
     let backup = made.name_any();
     tell(&format!("Created EtcdBackup {backup}"));
-    let mut said = None;
+    let advice = "The backup continues without this command. Check that the operator is running";
+    let mut patience = Patience::new(LONGEST_JOB, advice.to_owned());
     loop {
         let status = ask(&format!("read the EtcdBackup {backup}"), backups.get(&backup))
             .await?
@@ -70,10 +72,8 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> 
                 ));
             }
             (Some(BackupPhase::Failed), _) => bail!("EtcdBackup {backup} failed: {message}"),
-            _ if status.message.is_some() && said != status.message => tell(&message),
-            _ => {}
+            _ => patience.note(&message)?,
         }
-        said = status.message;
         tokio::time::sleep(PAUSE).await;
     }
 }

@@ -24,7 +24,8 @@ use super::snapshot::progress::TransferProgress;
 use crate::forward::{request_error, secured};
 use crate::kubernetes::ApiAccess;
 use crate::objects::{cluster, pods};
-use crate::output::{print, tell};
+use crate::output::print;
+use crate::patience::{LONGEST_STEP, Patience};
 use crate::text::bytes;
 
 /// Interval between checks whether the seat is ready for a snapshot.
@@ -133,7 +134,8 @@ impl Write for SnapshotUpload {
 
 /// Waits until the first member is ready for a snapshot.
 async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
-    let mut reported = false;
+    let why = kubernetes.kubectl.muster(&format!("why {name}"));
+    let mut patience = Patience::new(LONGEST_STEP, "Run this command again afterwards".to_owned());
     loop {
         let status = cluster(kubernetes, name).await?.status.unwrap_or_default();
         ensure!(
@@ -153,13 +155,9 @@ async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
                 seat.why
             );
         }
-        if !reported {
-            reported = true;
-            tell(&format!(
-                "Waiting until {name}-0 is ready for the snapshot. If this takes long, run {}",
-                kubernetes.kubectl.muster(&format!("why {name}"))
-            ));
-        }
+        patience.note(&format!(
+            "Waiting until {name}-0 is ready for the snapshot. If this takes long, run {why}"
+        ))?;
         tokio::time::sleep(PAUSE).await;
     }
 }

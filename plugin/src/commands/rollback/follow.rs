@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::objects::{ClusterObject, cluster, resource};
 use crate::output::tell;
+use crate::patience::{LONGEST_JOB, Patience};
 
 /// Interval between polls of the status.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -40,7 +41,9 @@ pub(super) async fn carry_out(kubernetes: &ApiAccess, present: &ClusterObject, o
     tell(&format!(
         "Ordered the rollback. Ctrl-C does not stop it; until the switch, this does: `{cancel}`"
     ));
-    let (mut heard, mut said) = (Instant::now(), String::new());
+    let mut heard = Instant::now();
+    let advice = "The rollback continues without this command. Check status.rollback, and that the operator is running";
+    let mut patience = Patience::new(LONGEST_JOB, advice.to_owned());
     loop {
         tokio::time::sleep(PAUSE).await;
         let is_late = heard.elapsed() > PATIENCE;
@@ -52,10 +55,8 @@ pub(super) async fn carry_out(kubernetes: &ApiAccess, present: &ClusterObject, o
         match standing(&found, &text)? {
             Standing::Completed(message) => return Ok(message),
             Standing::UnderWay(message) => {
-                if message != said {
-                    tell(&message);
-                }
-                (heard, said) = (Instant::now(), message);
+                patience.note(&message)?;
+                heard = Instant::now();
             }
             // Left in place, the order could take effect after this command has reported a failure.
             Standing::Unseen if is_late => {
