@@ -174,14 +174,13 @@ impl BirthStore {
                     [earlier, &record.abandoned.into_iter().collect::<Vec<_>>(), &[*last]].concat()
                 }
                 (true, true) => [record.predecessors.clone(), vec![before]].concat(),
-                (true, false) if record.phase == Founding::Unclaimed => vec![before],
                 _ if adopts => vec![before],
                 _ => return Err(BirthFailure::Changed("the recovery request was withdrawn")),
             };
             Ok(BirthRecord {
                 phase: Founding::Claimed(claim),
                 transport,
-                snapshot: Some(format!("{pod} in cluster {before}")),
+                snapshot: Some(SnapshotSource::name_of_volume(pod, before)),
                 recover: None,
                 predecessors,
                 begun: false,
@@ -356,6 +355,7 @@ impl BirthStore {
                 phase,
                 namespace,
                 transport,
+                abandoned: record.abandoned.filter(|id| *id != cluster_id),
                 restored_from: known.restored_from,
                 predecessors: known.predecessors,
                 ..record.with_peer_service(&names)

@@ -1,36 +1,25 @@
 //! `recover`: recovers from permanent quorum loss, using one seat's data.
 
-use std::time::Duration;
-
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use futures::future::join_all;
-use k8s_openapi::api::core::v1::ConfigMap;
-use kube::api::{Patch, PatchParams};
-use muster_api::crd::status::{MINIMUM_AGENT, SeatPhase, SeatStatus};
+use muster_api::HexId;
+use muster_api::crd::status::{MINIMUM_AGENT, SeatStatus};
 use muster_api::gate::{Act, Holders};
-use muster_api::protocol::birth::{BirthRecord, Claim, Founding, key};
 use muster_api::protocol::image::{ETCDUTL, GUIDE};
-use muster_api::{HexId, Reason};
-use serde_json::json;
 
-use super::why::{ANSWER, seat_name};
+use self::request::{StoredRecord, recoverable, recovery_in_progress};
+use self::survivors::Volume;
+use super::why::seat_name;
 use crate::confirm::confirm;
-use crate::forward::{LogProgress, progress};
 use crate::gate;
-use crate::kubernetes::{ApiAccess, ask};
+use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look};
 use crate::output::{print, tell};
-use crate::release::any_cluster;
-use crate::text::{row, table};
 use crate::view::detail::ClusterDetail;
 
 mod backups;
-
-/// Interval between polls of the recovery's progress.
-const PAUSE: Duration = Duration::from_secs(1);
-/// Number of polls within which a seat must start the recovery. Its agent reads the birth record every few seconds.
-const LOOKS: usize = 60;
+mod request;
+mod survivors;
 
 /// Recover from a permanent loss of quorum, using one seat's data
 ///
@@ -52,24 +41,21 @@ pub(crate) struct RecoverArguments {
     /// Do not ask for confirmation. Required without a terminal
     #[arg(long)]
     yes: bool,
-    /// Recover even if other members have a quorum, another recovery has started, or a backup or the continuous backup is
-    /// newer. Their later writes are lost
+    /// Recover even if other members have a quorum, another recovery has started, a backup or the continuous backup is newer, a
+    /// restore is waiting, or the birth record names another cluster. Their later writes are lost
     #[arg(long, requires = "yes")]
     force: bool,
-}
-
-/// A seat that the cluster can be recovered from.
-#[derive(Clone)]
-struct Survivor {
-    seat: String,
-    outage: String,
-    progress: Option<LogProgress>,
 }
 
 /// A recovery that has passed the safety checks.
 struct Plan {
     look: ClusterLook,
-    chosen: Survivor,
+    stored: StoredRecord,
+    chosen: Volume,
+    /// The cluster of its data.
+    cluster: HexId,
+    /// The seats with data of other clusters, which wait afterwards.
+    others: Vec<String>,
     /// The seats that still have a leader, which `--force` abandons.
     serving: Vec<String>,
 }
@@ -93,16 +79,30 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
             planned.chosen.seat
         );
     }
-    let Plan { look, chosen, serving } = planned;
-    let before = order(kubernetes, &look, &chosen, arguments.force).await?;
+    let (look, source) = (&planned.look, (planned.cluster, &planned.chosen));
+    if founder_in_progress(look, &planned.stored).is_none_or(|founder| founder != seat) {
+        request::write(kubernetes, look, &planned.stored, source).await?;
+    }
     tell(&format!("Requested recovery from {seat}; this takes about 15 seconds"));
-    let successor = wait(kubernetes, &look, &chosen, before).await?;
-    end_abandoned(kubernetes, &look, &seat, &serving).await?;
+    let successor = request::follow(kubernetes, look, source).await?;
+    end_abandoned(kubernetes, look, &seat, &planned.serving).await?;
+    let rest = if planned.others.is_empty() {
+        "The other seats will rejoin.".to_owned()
+    } else {
+        format!(
+            "Seats with another cluster's data ({}) keep it, and wait for the command in their status.",
+            planned.others.join(", ")
+        )
+    };
     print(&format!(
-        "Recovered {name} from the data of {seat}, with cluster ID {successor}. The other seats will rejoin.\n\
-         Follow the progress with {}.\n",
+        "Recovered {name} from the data of {seat}, with cluster ID {successor}. {rest}\nFollow the progress with {}.\n",
         kubernetes.kubectl.muster(&format!("status {name} --watch"))
     ))
+}
+
+/// The pod from which a recovery is in progress.
+fn founder_in_progress(look: &ClusterLook, stored: &StoredRecord) -> Option<String> {
+    recovery_in_progress(&stored.record).map(|claim| look.names.pod(claim.seat))
 }
 
 /// Deletes the pods that can still serve the cluster which the recovery from `founder` has abandoned.
@@ -127,49 +127,65 @@ async fn end_abandoned(kubernetes: &ApiAccess, look: &ClusterLook, founder: &str
 async fn plan(kubernetes: &ApiAccess, arguments: &RecoverArguments, show: fn(&str) -> Result<()>) -> Result<Plan> {
     let (name, look) = (&arguments.name, look(kubernetes, &arguments.name).await?);
     let serving = serving(&look.detail, look.cluster.spec.is_release, arguments.force)?;
-    let survivors = survivors(kubernetes, &look).await;
+    let volumes = survivors::read(kubernetes, &look).await;
+    let stored = request::read(kubernetes, &look).await?;
+    let record = &stored.record;
+    show(&survivors::shown(&volumes))?;
     let chosen = match &arguments.from {
-        Some(seat) => {
-            let seat = seat_name(&look, seat)?;
-            let found = survivors.iter().find(|survivor| survivor.seat == seat);
-            found.with_context(|| {
-                format!("cannot recover from {seat}: it has no data, its disk hangs, or it has not reported a lost quorum yet")
-            })?
-        }
-        None => most_complete(&survivors).with_context(|| {
-            let why = look.kubectl.muster(&format!("why {name}"));
-            format!("cannot recover {name}: no remaining seat reports a lost quorum. Run {why} for their state")
-        })?,
+        Some(seat) => named(&look, &volumes, seat)?,
+        None => survivors::most_complete(&volumes, record, &serving, (name, &look.kubectl))?,
     };
-    let mut silent = silent(&look, &survivors);
-    silent.retain(|seat| !serving.contains(seat));
-    show(&shown(&survivors, &silent))?;
-    ensure!(
-        silent.is_empty() || arguments.from.is_some(),
-        "cannot recover {name}: the Raft log position of {} is unknown and may be more recent. Wait for a response, or \
-         choose a seat with --from",
-        silent.join(", ")
-    );
-    can_finish(
-        look.cluster.status.iter().flat_map(|status| &status.seats),
-        &chosen.seat,
-    )?;
-    let revision = chosen.progress.map(|progress| progress.revision);
-    if let Some(warning) = backups::newer_than(kubernetes, &look, &chosen.seat, revision).await? {
-        ensure!(arguments.force, "cannot recover {name}: {warning}");
-        show(&format!("\nWarning: {warning}\n"))?;
-    }
-    // This comes last, so that its advice hides none of the other refusals that --force overrides.
+    let seat = &chosen.seat;
+    let cluster = chosen.cluster.or(recoverable(record)).with_context(|| {
+        format!("cannot recover from {seat}: its agent does not respond, and the birth record names no cluster")
+    })?;
     let entries = look.cluster.status.iter().flat_map(|status| &status.seats);
-    if let Some(warning) = unsupported_agent(entries, &chosen.seat) {
-        ensure!(
-            arguments.force,
-            "cannot recover {name}: {warning}. Update the agents first, or pass --force"
-        );
-        show(&format!("\nWarning: {warning}.\n"))?;
-    }
-    let chosen = chosen.clone();
-    Ok(Plan { look, chosen, serving })
+    can_finish(entries.clone(), seat)?;
+    let check = |warning: Option<String>, way_out: &str| {
+        let Some(warning) = warning else { return Ok(()) };
+        ensure!(arguments.force, "cannot recover {name}: {warning}{way_out}");
+        show(&format!("\nWarning: {warning}\n"))
+    };
+    let why = look.kubectl.muster(&format!("why {name}"));
+    let losses = request::losses(record, cluster).map(|loss| format!("the recovery from {seat} {loss}."));
+    check(
+        losses,
+        &format!(" To keep that, follow the seat's message in {why}. Otherwise pass --yes --force"),
+    )?;
+    check(
+        backups::newer_than(kubernetes, &look, record, (cluster, chosen)).await,
+        "",
+    )?;
+    let founder = founder_in_progress(&look, &stored).filter(|founder| founder != seat);
+    let in_progress = founder.map(|founder| format!("a recovery from {founder} is already in progress."));
+    check(in_progress, " If its volume is lost too, pass --yes --force")?;
+    // This comes last, so that its advice hides none of the other refusals that --force overrides.
+    let unsupported = unsupported_agent(entries, seat).map(|warning| format!("{warning}."));
+    check(unsupported, " Update the agents first, or pass --force")?;
+    let is_unrelated = |id| id != cluster && record.cluster_id() != Some(id) && !record.predecessors.contains(&id);
+    let others = volumes.iter().filter(|volume| volume.cluster.is_some_and(is_unrelated));
+    Ok(Plan {
+        others: others.map(|volume| volume.seat.clone()).collect(),
+        chosen: chosen.clone(),
+        look,
+        stored,
+        cluster,
+        serving,
+    })
+}
+
+/// The volume of the seat that `--from` names.
+fn named<'a>(look: &ClusterLook, volumes: &'a [Volume], seat: &str) -> Result<&'a Volume> {
+    let seat = seat_name(look, seat)?;
+    let found = volumes
+        .iter()
+        .find(|volume| volume.seat == seat && volume.outage.is_some());
+    found.with_context(|| {
+        let why = look.kubectl.muster(&format!("why {}", look.names));
+        format!(
+            "cannot recover from {seat}: it has no data, its disk hangs, or it has not reported a lost quorum yet. Run {why} for its state"
+        )
+    })
 }
 
 /// Refuses a seat whose agent would refuse the request. Choosing another one instead could lose more writes.
@@ -194,11 +210,6 @@ fn unsupported_agent<'a>(seats: impl IntoIterator<Item = &'a SeatStatus>, chosen
     ))
 }
 
-/// The survivor with the longest Raft log.
-fn most_complete(survivors: &[Survivor]) -> Option<&Survivor> {
-    survivors.iter().max_by_key(|survivor| survivor.progress)
-}
-
 /// The seats whose members have a leader. A member of the chart may reject the pod's password, so there a ready pod counts too.
 ///
 /// # Errors
@@ -218,137 +229,6 @@ fn serving(shown: &ClusterDetail, is_release: bool, force: bool) -> Result<Vec<S
         serving.join(", ")
     );
     Ok(serving)
-}
-
-/// The seats that report a lost quorum and can write, with their Raft log positions.
-async fn survivors(kubernetes: &ApiAccess, look: &ClusterLook) -> Vec<Survivor> {
-    let seats = look.cluster.status.iter().flat_map(|status| &status.seats);
-    let seats = seats.filter(|seat| seat.reason != Reason::DiskStalled.name());
-    let survivor = async |(seat, outage): (String, String)| Survivor {
-        progress: progress(kubernetes, &seat, ANSWER).await.ok(),
-        seat,
-        outage,
-    };
-    let known = seats.filter_map(|seat| Some((seat.name.clone(), seat.outage.clone()?)));
-    join_all(known.map(survivor)).await
-}
-
-/// The seats that have a running pod and may have a member's data, but whose Raft log position is unknown.
-fn silent(look: &ClusterLook, survivors: &[Survivor]) -> Vec<String> {
-    let reported = look.cluster.status.iter().flat_map(|status| &status.seats);
-    let with_data: Vec<_> = reported
-        .filter(|seat| seat.member_id.is_some() || seat.phase == SeatPhase::Unknown)
-        .collect();
-    let runs = look
-        .detail
-        .seats
-        .iter()
-        .filter(|seat| matches!(seat.pod.as_str(), "Ready" | "Running"));
-    let names = runs.map(|seat| &seat.name);
-    let names = names.filter(|name| with_data.iter().any(|seat| seat.name == **name));
-    names.filter(|name| !speaks(survivors, name)).cloned().collect()
-}
-
-/// Whether the Raft log position of `seat` is known.
-fn speaks(survivors: &[Survivor], seat: &str) -> bool {
-    let mut known = survivors.iter().filter(|survivor| survivor.progress.is_some());
-    known.any(|survivor| survivor.seat == seat)
-}
-
-fn shown(survivors: &[Survivor], silent: &[String]) -> String {
-    let mut rows = vec![row(["SEAT", "ENTRIES", "REVISION"])];
-    for survivor in survivors {
-        let figure =
-            |number: fn(LogProgress) -> u64| survivor.progress.map_or("?".to_owned(), |p| number(p).to_string());
-        let (entries, revision) = (figure(|p| p.entries), figure(|p| p.revision));
-        rows.push(row([&survivor.seat, &entries, &revision]));
-    }
-    let others = silent
-        .iter()
-        .filter(|name| survivors.iter().all(|survivor| survivor.seat != **name));
-    rows.extend(others.map(|name| row([name, "?", "?"])));
-    table(&rows)
-}
-
-/// The bootstrap claim of a recovery that was requested and has not been abandoned.
-fn recovery_in_progress(record: &BirthRecord) -> Option<&Claim> {
-    match &record.phase {
-        Founding::Claimed(claim) if !record.predecessors.is_empty() && !record.is_given_up() => Some(claim),
-        _ => None,
-    }
-}
-
-/// Writes the recovery request to the birth record. Returns the record's cluster ID, if that cluster has formed.
-async fn order(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, force: bool) -> Result<Option<HexId>> {
-    let record = record(kubernetes, look).await?;
-    let before = match &record.phase {
-        Founding::Formed(formed) => Some(formed.cluster_id),
-        _ => None,
-    };
-    let mut data = json!({ key::RECOVER: chosen.outage });
-    if let Some(claim) = recovery_in_progress(&record) {
-        let founder = look.names.pod(claim.seat);
-        if founder == chosen.seat {
-            return Ok(before);
-        }
-        ensure!(
-            force,
-            "a recovery from {founder} is already in progress. If its volume is lost too, pass --yes --force"
-        );
-        data[key::ABANDONED] = json!(claim.cluster_id.to_string());
-    }
-    let patch = Patch::Merge(json!({ "data": data }));
-    let (api, name) = (kubernetes.api::<ConfigMap>(), look.names.birth_record());
-    let (manner, patched) = (PatchParams::default(), "write the recovery request to the birth record");
-    ask(patched, api.patch(&name, &manner, &patch)).await.map(|_| before)
-}
-
-/// Waits until the recovered cluster has formed, and returns its ID.
-async fn wait(kubernetes: &ApiAccess, look: &ClusterLook, chosen: &Survivor, before: Option<HexId>) -> Result<HexId> {
-    let (name, seat) = (look.names.cluster(), &chosen.seat);
-    let mut ignored = 0;
-    loop {
-        let record = record(kubernetes, look).await?;
-        // A record that named no cluster gets the old one, without predecessors, if the quorum returns.
-        let is_successor = |cluster_id| Some(cluster_id) != before && !record.predecessors.is_empty();
-        match &record.phase {
-            Founding::Formed(formed) if is_successor(formed.cluster_id) => return Ok(formed.cluster_id),
-            Founding::Formed(_) if record.recover.as_ref() != Some(&chosen.outage) => {
-                bail!("{name} regained its quorum, so the recovery was cancelled")
-            }
-            Founding::Unclaimed if record.recover.is_none() => {
-                bail!(
-                    "the request was removed from the birth record, as an operator before 0.7.1 does. Upgrade it, and try again"
-                )
-            }
-            _ => {}
-        }
-        let status = any_cluster(kubernetes, name).await?.status.unwrap_or_default();
-        let entry = status.seats.into_iter().find(|entry| entry.name == *seat);
-        let (outage, why) = entry.map(|entry| (entry.outage, entry.why)).unwrap_or_default();
-        // The seat may have started the recovery, and so ended its outage, since the record was read.
-        let record = self::record(kubernetes, look).await?;
-        // A different outage needs a new decision by the user: the quorum may have returned in between.
-        ensure!(
-            record.recover.is_none() || outage.as_ref() == Some(&chosen.outage),
-            "{seat} did not start the recovery: its agent restarted, or the quorum returned briefly. Run {} again",
-            look.kubectl.muster(&format!("recover {name}"))
-        );
-        ensure!(
-            record.recover.is_none() || ignored < LOOKS,
-            "{seat} has not started the recovery: {why}. See docs/troubleshooting/disaster-recovery.md"
-        );
-        ignored += 1;
-        tokio::time::sleep(PAUSE).await;
-    }
-}
-
-async fn record(kubernetes: &ApiAccess, look: &ClusterLook) -> Result<BirthRecord> {
-    let name = look.names.birth_record();
-    let found = ask("read the birth record", kubernetes.api::<ConfigMap>().get_opt(&name)).await?;
-    let found =
-        found.with_context(|| format!("ConfigMap {name} is missing. See docs/troubleshooting/failure-modes.md"))?;
-    BirthRecord::from_data(&found.data.unwrap_or_default()).with_context(|| format!("cannot parse ConfigMap {name}"))
 }
 
 #[cfg(test)]
@@ -386,32 +266,6 @@ mod tests {
     }
 
     #[test]
-    fn the_seat_with_the_longest_log_is_chosen_and_an_unknown_position_comes_last() {
-        let survivor = |seat: &str, entries: Option<u64>| Survivor {
-            seat: seat.to_owned(),
-            outage: String::new(),
-            progress: entries.map(|entries| LogProgress { entries, revision: 7 }),
-        };
-        let survivors = [
-            survivor("db-0", None),
-            survivor("db-1", Some(12)),
-            survivor("db-2", Some(9)),
-        ];
-        let most = most_complete(&survivors).unwrap();
-        assert_eq!(most.seat, "db-1");
-        assert!(speaks(&survivors, "db-1") && !speaks(&survivors, "db-0") && !speaks(&survivors, "db-3"));
-        let shown = shown(&survivors, &["db-0".to_owned(), "db-3".to_owned()]);
-        let expected = "\
-SEAT   ENTRIES   REVISION
-db-0   ?         ?
-db-1   12        7
-db-2   9         7
-db-3   ?         ?
-";
-        assert_eq!(shown, expected);
-    }
-
-    #[test]
     fn a_seat_without_etcdutl_is_refused_with_the_remedy() {
         let seats = [("db-0", "etcdutl"), ("db-1", "etcdctl")].map(|(name, missing)| SeatStatus {
             name: name.into(),
@@ -433,23 +287,5 @@ db-3   ?         ?
         let warning = unsupported_agent(&seats, "db-0").unwrap();
         assert!(warning.contains("db-0 is older than 0.6.0"), "{warning}");
         assert_eq!(unsupported_agent(&seats, "db-1"), None);
-    }
-
-    #[test]
-    fn an_abandoned_recovery_needs_a_new_order() {
-        let claim = Claim {
-            token: "t".into(),
-            seat: 0,
-            volume: Some("v".into()),
-            cluster_id: HexId(2),
-        };
-        let mut record = BirthRecord {
-            phase: Founding::Claimed(claim),
-            predecessors: vec![HexId(1)],
-            ..BirthRecord::formed("u", HexId(1))
-        };
-        assert!(recovery_in_progress(&record).is_some());
-        record.abandoned = Some(HexId(2));
-        assert!(recovery_in_progress(&record).is_none());
     }
 }

@@ -374,6 +374,7 @@ mod tests {
             learner_places: 1,
             beyond_3_5: false,
             derives_token_key: true,
+            own_token_key: false,
             locked_out: false,
             downgrades: false,
             uptime_seconds: None,

@@ -304,6 +304,7 @@ impl Reporter {
             beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
             certificate_is_unusable: facts.maintenance.certificate_problem().is_some(),
             derives_token_key: true,
+            own_token_key: disk.own_token_key,
             locked_out: facts.maintenance.password_problem() == Some(PasswordProblem::Rejected),
             downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),
             uptime_seconds: Some(self.ctx.age().as_secs()),

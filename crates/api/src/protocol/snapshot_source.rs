@@ -70,6 +70,19 @@ impl SnapshotSource {
         first.unwrap_or(SOME_LONG_REVISION)
     }
 
+    /// The `source` of a cluster that starts from the data of `cluster` on the volume of `pod`.
+    #[must_use]
+    pub fn name_of_volume(pod: &str, cluster: HexId) -> String {
+        format!("{pod} in cluster {cluster}")
+    }
+
+    /// Whether the data came from a member's volume, and not from a backup.
+    #[must_use]
+    pub fn is_of_volume(&self) -> bool {
+        let ending = self.cluster_id.map(|cluster| Self::name_of_volume("", cluster));
+        ending.is_some_and(|ending| self.source.ends_with(&ending))
+    }
+
     /// The highest revision in the store; 0 if the sender did not say.
     #[must_use]
     pub fn highest_stored(&self) -> u64 {

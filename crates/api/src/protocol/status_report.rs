@@ -16,8 +16,8 @@ pub const CLUSTER_PATH: &str = "/cluster";
 /// Other agents base decisions on the sender's identity, `has_data`, `member_id`, `snapshot_bytes`, `join_attempts`,
 /// `cut_off`, `learner_places`, `beyond_3_5`, `downgrades`, `uptime_seconds`, `settled_voters`,
 /// `disk`, `room`, `restarted_seconds_ago`, `terminating`, `awaits_turn`, `busy`, `unverified`, `outvoted`,
-/// the defragmentation's order and result,
-/// and the reason `DiskStalled`, and they compare `data_hashes`.
+/// the defragmentation's order and result, `cluster_id`, `phase`, `quorum`,
+/// and the reasons `DiskStalled` and `Resuming`, and they compare `data_hashes`.
 /// The other fields are informational, so a report from another release is valid without them. A new key must be optional,
 /// because an update replaces the agents one at a time, also those of format 1.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -112,6 +112,9 @@ pub struct StatusReport {
     /// Always true. Without it, a founder of 0.6.0 would not give its cluster a token key of its own.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub derives_token_key: bool,
+    /// True if the cluster of the volume's data signs login tokens with a key of its own.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub own_token_key: bool,
     /// True if etcd rejects every root password that the agent knows. The upgrade check of 0.6.0 also needs the key if it is false.
     #[serde(default)]
     pub locked_out: bool,
@@ -353,6 +356,7 @@ mod tests {
             learner_places: 8,
             beyond_3_5: true,
             certificate_is_unusable: false,
+            own_token_key: false,
             derives_token_key: false,
             locked_out: false,
             downgrades: false,

@@ -208,9 +208,7 @@ fn is_ordered(observed: &Observed, birth: &Birth, own: ClusterId) -> bool {
     let names_it = birth.recover.is_some() && birth.recover == observed.outage;
     // Another seat claimed or bootstrapped a successor, which an administrator has since abandoned.
     let is_back = birth.is_abandoned() && birth.predecessors.last() == Some(&own);
-    // The record was lost and created again. Only a leader's agent would correct it, and there is no leader.
-    let names_none = birth.phase == BirthPhase::Unclaimed;
-    names_it && (birth.cluster == Some(own) || is_back || names_none)
+    names_it && (birth.cluster == Some(own) || is_back)
 }
 
 /// Whether the birth record names this volume as the holder of its claim.

@@ -119,7 +119,10 @@ impl Archiver<'_> {
         }
         let cluster = &self.schedule.spec.template.cluster_name;
         match observe::reach(self.context, &self.namespace, cluster).await? {
-            Reachability::Open(access) if access.is_formed => self.apply(&access, settings).await,
+            // A recovery is compared with the archiver's catalog.
+            Reachability::Open(access) if access.is_formed || access.may_be_recovered => {
+                self.apply(&access, settings).await
+            }
             // Until then it could only prune the segments that the cluster may be restoring.
             Reachability::Open(access) => {
                 let message = format!("The archiver starts once EtcdCluster {cluster} has bootstrapped.");

@@ -244,6 +244,19 @@ async fn the_archiver_outlasts_the_members_and_returns_with_them() {
 }
 
 #[tokio::test]
+async fn the_archiver_starts_for_a_volume_that_may_be_recovered_unless_a_restore_needs_its_segments() {
+    let world = World::new();
+    let seats = json!([{ "name": "db-2", "phase": "Waiting", "outage": "o" }]);
+    world.patch(DB, json!({ "status": { "bootstrapped": null, "seats": seats } }));
+    assert_eq!(world.reconciled().await, "Unknown ArchiverStarting");
+    world.patch(
+        DB,
+        json!({ "spec": { "bootstrap": { "restore": { "backupName": "b" } } } }),
+    );
+    assert_eq!(world.reconciled().await, "False ClusterNotRunning");
+}
+
+#[tokio::test]
 async fn a_pause_leaves_the_archiver_alone_and_the_schedule_stops_or_removes_it() {
     let world = World::archiving().await;
     let before = world.get(ARCHIVER);

@@ -39,6 +39,8 @@ pub(crate) struct Access {
     pub(crate) instead_of: Option<String>,
     /// Whether the cluster has bootstrapped.
     pub(crate) is_formed: bool,
+    /// Whether a seat has data to recover from, and no restore is requested.
+    pub(crate) may_be_recovered: bool,
     /// Whether Kubernetes refuses to create or to schedule the pods.
     pub(crate) is_refused: bool,
     /// Whether the members use mutual TLS.
@@ -73,6 +75,12 @@ impl Access {
                 .status
                 .as_ref()
                 .is_some_and(|status| status.cluster_id.is_some() || status.bootstrapped),
+            may_be_recovered: restore.is_none()
+                && cluster
+                    .status
+                    .iter()
+                    .flat_map(|status| &status.seats)
+                    .any(|seat| seat.outage.is_some()),
             is_refused: UNPLACED.iter().any(|unplaced| Some(unplaced.name()) == reason),
             tls: template.is_some_and(|template| transport(template).has_tls()),
             etcd_image: image(set).unwrap_or_default(),

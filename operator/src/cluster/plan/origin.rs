@@ -38,8 +38,6 @@ pub(crate) fn to_record(cluster: &DesiredCluster, record: Option<&ConfigMap>, se
     let opens = may_open(cluster, &parsed, is_new) || (is_copy && cluster.spec.adopts);
     if opens {
         wanted.extend(OF_CLUSTER.map(|key| (key, None)));
-        // A request in an unclaimed record is for a volume that has outlived the earlier record.
-        wanted.retain(|(key, _)| *key != key::RECOVER || parsed.phase != Founding::Unclaimed);
         wanted.extend([
             (key::PHASE, Some(UNCLAIMED.to_owned())),
             (key::SNAPSHOT, cluster.spec.snapshot.clone()),
@@ -315,11 +313,5 @@ mod tests {
             "-clusterID phase=unclaimed adopts=true home=ns"
         );
         assert_eq!(notes("volumes", &copy, true), "home=ns");
-    }
-
-    #[test]
-    fn an_unclaimed_record_keeps_a_recovery_request() {
-        let record = "phase=unclaimed owner=new noOlderVolumes=false home=ns recover=o1";
-        assert_eq!(notes("", record, false), "");
     }
 }

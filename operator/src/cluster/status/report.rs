@@ -35,7 +35,8 @@ pub(crate) async fn report(
     publish(context, &observed.cluster, status).await?;
     let is_new = source != observed.published().restored_from && !super::origin::is_inherited(observed.record.as_ref());
     if let Some(source) = source.filter(|_| is_new) {
-        let note = format!("The cluster was restored from {}.", source.describe());
+        let how = if source.is_of_volume() { "recovered" } else { "restored" };
+        let note = format!("The cluster was {how} from {}.", source.describe());
         let kind = source.shortfall().map_or(EventType::Normal, |_| EventType::Warning);
         let event = crate::k8s::events::event(kind, Reason::Restored, &note);
         log(&named(&observed.cluster), &event, Level::INFO);

@@ -1,16 +1,19 @@
 //! Compares a survivor with the cluster's backups. A partitioned member may be behind last night's snapshot.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use anyhow::Result;
 use kube::ResourceExt as _;
 use kube::api::ListParams;
 use muster_api::HexId;
 use muster_api::catalog::Catalog;
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::backup::{EtcdBackup, EtcdBackupStatus};
 use muster_api::crd::status::LastBackup;
-use muster_api::protocol::birth::Founding;
+use muster_api::protocol::birth::BirthRecord;
 
+use super::request::recoverable;
+use super::survivors::Volume;
 use crate::archiver::catalogs;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
@@ -19,27 +22,20 @@ use crate::output::tell;
 /// Timeout for an archiver's response. It is short, so that an archiver does not delay a recovery.
 const ANSWER: Duration = Duration::from_secs(10);
 
-/// Returns a warning if a backup has writes that `seat`, at `revision`, lacks.
-///
-/// # Errors
-/// The birth record cannot be read.
+/// Returns a warning if a backup has writes that the volume `chosen`, with the data of `cluster`, lacks.
 pub(super) async fn newer_than(
     kubernetes: &ApiAccess,
     look: &ClusterLook,
-    seat: &str,
-    revision: Option<u64>,
-) -> Result<Option<String>> {
+    record: &BirthRecord,
+    (cluster, chosen): (HexId, &Volume),
+) -> Option<String> {
+    let (seat, revision) = (chosen.seat.as_str(), chosen.progress.map(|progress| progress.revision));
     if look.cluster.spec.is_release {
         tell(&format!(
             "Not comparing {seat} with the chart's snapshots. If you have any, their keys end in their revisions"
         ));
-        return Ok(None);
+        return None;
     }
-    let record = super::record(kubernetes, look).await?;
-    let cluster = match record.phase {
-        Founding::Formed(_) => record.cluster_id(),
-        _ => record.predecessors.last().copied(),
-    };
     let listed = ask(
         "list the EtcdBackups",
         kubernetes.api::<EtcdBackup>().list(&ListParams::default()),
@@ -54,17 +50,52 @@ pub(super) async fn newer_than(
         .status
         .as_ref()
         .and_then(|status| status.last_backup.clone());
-    let backups = listed.iter().filter_map(completed).chain(published);
     let archived = archived(kubernetes, look.names.cluster(), seat).await;
+    let mut clusters = BTreeSet::from([cluster]);
+    if recoverable(record) != Some(cluster) {
+        // Nothing says that the volume is of the last cluster with this name. A restore or a recovery raises the revisions.
+        let of_name = listed
+            .iter()
+            .filter(|backup| backup.spec.cluster_name == look.names.cluster());
+        clusters.extend(of_name.filter_map(|backup| completed(backup)?.cluster_id));
+        for catalog in &archived {
+            clusters.extend(catalog.timelines.iter().map(|timeline| timeline.cluster_id));
+            clusters.extend(catalog.snapshots.iter().map(|snapshot| snapshot.cluster_id));
+        }
+    }
+    let backups = listed.iter().filter_map(completed).chain(published);
     let rollback = |timeline: &str| {
         let arguments = format!("rollback {} --to end --timeline {timeline}", look.names);
         look.kubectl.muster(&arguments)
     };
-    let of_archive = cluster.and_then(|id| archive_warning(&archived, id, (seat, revision), rollback));
-    let of_store = || store_warning(&archived, cluster?, (seat, revision));
-    let of_snapshot = warning(backups, cluster, seat, revision).or_else(of_store);
-    let warnings: Vec<_> = of_archive.into_iter().chain(of_snapshot).collect();
-    Ok((!warnings.is_empty()).then(|| warnings.join(". Also, ")))
+    let of_archive = archive_warning(&archived, &clusters, (seat, revision), rollback);
+    let of_store = || store_warning(&archived, &clusters, (seat, revision));
+    let of_snapshot = warning(backups, &clusters, seat, revision).or_else(of_store);
+    let unknown = if archived.is_empty() {
+        awaited_archiver(kubernetes, look).await
+    } else {
+        None
+    };
+    let warnings: Vec<_> = of_archive.into_iter().chain(of_snapshot).chain(unknown).collect();
+    (!warnings.is_empty()).then(|| warnings.join(". Also, "))
+}
+
+/// Returns a warning if a new EtcdCluster has a continuous backup. Its archiver starts only after a seat has reported the outage.
+async fn awaited_archiver(kubernetes: &ApiAccess, look: &ClusterLook) -> Option<String> {
+    if look.detail.cluster.cluster_id.is_some() {
+        return None;
+    }
+    let (api, all) = (kubernetes.api::<EtcdBackupSchedule>(), ListParams::default());
+    let schedules = ask("list the EtcdBackupSchedules", api.list(&all)).await;
+    let schedules = schedules.inspect_err(|error| tell(&format!("Not looking for a continuous backup: {error:#}")));
+    let schedule = schedules.ok()?.items.into_iter().find(|schedule| {
+        schedule.spec.template.cluster_name == look.names.cluster() && schedule.spec.continuous.is_some()
+    })?;
+    Some(format!(
+        "the continuous backup of EtcdBackupSchedule {} may be newer, but its archiver does not respond yet. Try again in a minute, \
+         or pass --yes --force to recover without that comparison",
+        schedule.name_any()
+    ))
 }
 
 /// The catalogs of the archivers that respond.
@@ -80,15 +111,17 @@ async fn archived(kubernetes: &ApiAccess, cluster: &str, seat: &str) -> Vec<Cata
         .collect()
 }
 
-/// Returns a warning if the continuous backup of the etcd cluster `id` has writes that `seat` lacks. `rollback` builds
+/// Returns a warning if the continuous backup of one of the etcd `clusters` has writes that `seat` lacks. `rollback` builds
 /// the command that restores a timeline.
 fn archive_warning(
     catalogs: &[Catalog],
-    id: HexId,
+    clusters: &BTreeSet<HexId>,
     (seat, revision): (&str, Option<u64>),
     rollback: impl Fn(&str) -> String,
 ) -> Option<String> {
-    let ends = catalogs.iter().filter_map(|catalog| catalog.end_of(id));
+    let ends = catalogs
+        .iter()
+        .flat_map(|catalog| clusters.iter().filter_map(|id| catalog.end_of(*id)));
     let (timeline, end) = ends.max_by_key(|(_, end)| end.revision)?;
     Some(format!(
         "the continuous backup has {end}, but {}. To keep those writes, pass --yes --force, and then run {} before \
@@ -99,8 +132,15 @@ fn archive_warning(
 }
 
 /// Like [`archive_warning`], for a stored snapshot that is newer than the continuous backup. It needs no EtcdBackup.
-fn store_warning(catalogs: &[Catalog], id: HexId, (seat, revision): (&str, Option<u64>)) -> Option<String> {
-    let best = catalogs.iter().filter_map(|catalog| {
+fn store_warning(
+    catalogs: &[Catalog],
+    clusters: &BTreeSet<HexId>,
+    (seat, revision): (&str, Option<u64>),
+) -> Option<String> {
+    let pairs = catalogs
+        .iter()
+        .flat_map(|catalog| clusters.iter().map(move |id| (catalog, *id)));
+    let best = pairs.filter_map(|(catalog, id)| {
         let archived = catalog.end_of(id).map(|(_, end)| end.revision);
         catalog.best_snapshot_of(id).filter(|it| Some(it.revision) > archived)
     });
@@ -139,11 +179,11 @@ fn completed(backup: &EtcdBackup) -> Option<LastBackup> {
 
 fn warning(
     backups: impl Iterator<Item = LastBackup>,
-    cluster: Option<HexId>,
+    clusters: &BTreeSet<HexId>,
     seat: &str,
     revision: Option<u64>,
 ) -> Option<String> {
-    let of_cluster = backups.filter(|backup| backup.cluster_id == cluster);
+    let of_cluster = backups.filter(|backup| backup.cluster_id.is_some_and(|id| clusters.contains(&id)));
     let best = of_cluster.max_by_key(|backup| backup.revision)?;
     let saved = best.revision?;
     let survivor = shortfall(seat, revision, saved)?;
@@ -161,7 +201,14 @@ mod tests {
     #[test]
     fn only_the_archive_of_this_cluster_id_counts() {
         let catalogs = [crate::archiver::tests::catalog()];
-        let warned = |id, revision| archive_warning(&catalogs, HexId(id), ("db-2", Some(revision)), str::to_uppercase);
+        let warned = |id, revision| {
+            archive_warning(
+                &catalogs,
+                &[HexId(id)].into(),
+                ("db-2", Some(revision)),
+                str::to_uppercase,
+            )
+        };
         assert_eq!((warned(7, 400), warned(6, 150), warned(8, 1)), (None, None, None));
         let warning = warned(7, 399).unwrap();
         let facts = "has revision 400 at 2026-01-01T23:00:00.000Z, but db-2 has only revision 399";
@@ -175,7 +222,7 @@ mod tests {
             "key": "k", "takenAt": "", "revision": 500, "clusterID": "7", "etcdVersion": "", "size": 1, "storedSize": 1, "sha256": "",
         });
         catalogs[0].snapshots.push(serde_json::from_value(snapshot).unwrap());
-        let warned = |id, revision| store_warning(&catalogs, HexId(id), ("db-2", Some(revision)));
+        let warned = |id, revision| store_warning(&catalogs, &[HexId(id)].into(), ("db-2", Some(revision)));
         assert!(warned(7, 450).unwrap().starts_with("snapshot k has revision 500"));
         assert_eq!((warned(7, 500), warned(6, 1)), (None, None));
     }
@@ -189,7 +236,7 @@ mod tests {
             cluster_id: Some(HexId(cluster)),
         };
         let backups = [backup("good", 7, 4), backup("stale", 7, 1), backup("other", 8, 99)];
-        let warned = |revision| warning(backups.clone().into_iter(), Some(HexId(7)), "db-2", revision);
+        let warned = |revision| warning(backups.clone().into_iter(), &[HexId(7)].into(), "db-2", revision);
         assert_eq!(warned(Some(4)), None);
         assert!(
             warned(Some(1))

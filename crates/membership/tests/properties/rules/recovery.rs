@@ -76,7 +76,7 @@ impl Seen<'_> {
         ensure(ordered, "the order is none, or of another outage")?;
         let abandoned = birth.predecessors.last() == Some(&data) && abandoned(birth);
         ensure(
-            birth.cluster == Some(data) || abandoned || birth.phase == BirthPhase::Unclaimed,
+            birth.cluster == Some(data) || abandoned,
             "the record is another cluster's",
         )
     }
