@@ -1,4 +1,4 @@
-//! Writes root's password into a snapshot, so that a new or restored etcd demands it from its first request.
+//! Writes root's password into a snapshot, so that a new, restored or recovered etcd demands it from its first request.
 //!
 //! The old password may have been lost with the old cluster, and whoever has the snapshot can read its data anyway. The
 //! buckets are those of etcd's `server/storage/schema/auth.go`.
@@ -57,6 +57,18 @@ pub(crate) fn set_password(snapshot: &Path, password: &str, options: &[String]) 
     buckets.retain(|name, _| is_changed(name));
     add_root(&mut buckets, password, options)?;
     muster_bolt::amend(&File::options().read(true).write(true).open(snapshot)?, &buckets)
+}
+
+/// Whether authentication is enabled in a database, and root has this password.
+///
+/// # Errors
+/// The file is not a database.
+pub(crate) fn has_password(database: &Path, password: &str) -> Result<bool, BoltError> {
+    let buckets = Database::open(database)?.buckets(|name| [SETTINGS, USERS].contains(&name))?;
+    let value = |bucket: &[u8], key: &[u8]| buckets.get(bucket)?.value(key);
+    let root = value(USERS, ROOT).and_then(|root| User::decode(root).ok());
+    let matches = |root: User| bcrypt::verify(password, &String::from_utf8_lossy(&root.hash)).unwrap_or(false);
+    Ok(value(SETTINGS, b"authEnabled") == Some(&[1]) && root.is_some_and(matches))
 }
 
 /// A database without keys, in which authentication is enabled. Besides root, it has the user of the `agents`' certificate.

@@ -46,16 +46,17 @@ impl Volume {
         files.filter_map(|file| Some(database::revisions(&file)?.current))
     }
 
-    /// Checks that there is free space for a second copy of the database.
+    /// Checks that there is free space for so many further `copies` of the database.
     ///
     /// # Errors
     /// There is too little free space, or it cannot be measured.
-    pub(crate) fn check_space_for_copy(&self) -> anyhow::Result<()> {
+    pub(crate) fn check_space_for_copies(&self, copies: u64) -> anyhow::Result<()> {
         let database = self.database();
         let needed = database
             .metadata()
             .map_err(VolumeError::io("measure", &database))?
-            .len();
+            .len()
+            * copies;
         let free = archive::free(&self.root)?;
         anyhow::ensure!(
             free > needed,

@@ -1,9 +1,10 @@
-//! Starts an empty cluster with authentication already enabled.
+//! Starts an empty or recovered cluster with the Secret's root password, and with authentication already enabled.
 //!
 //! Enabling it through etcd's API would leave the cluster open for a moment, and a watch from that moment stays open for good. So
 //! the founder restores a database that has only the users. `etcdutl` also writes the Raft snapshot from which joiners get them.
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
+use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use super::Executor;
 use super::start::archive_interrupted_start;
@@ -14,6 +15,47 @@ use crate::socket::protocol::RestoreOrder;
 use crate::volume::root_user;
 
 impl Executor {
+    /// The password in the Secret, if the data that a recovery starts from has another one. That one may be lost.
+    pub(super) fn password_to_set(&self, member: &LocalMember) -> Option<String> {
+        let record = member.observed.known_record()?;
+        // An adopted cluster keeps the password that its clients have.
+        if record.adopts {
+            return None;
+        }
+        let password = self.ctx.first_password().filter(|it| LENGTHS.contains(&it.len()))?;
+        let kept = member.awaited_snapshot().filter(|file| file.exists());
+        let database = kept.unwrap_or(member.volume.as_ref()?.database());
+        // If the file is not a database, `etcdutl` reports the error.
+        let has_it = root_user::has_password(&database, &password).unwrap_or(true);
+        (!has_it).then_some(password)
+    }
+
+    /// Gives root that password in the database that a recovery has kept. It is changed in a copy, because the file is also the
+    /// archive's.
+    pub(super) fn set_recovered_password(&self, member: &LocalMember, options: &[String]) -> anyhow::Result<()> {
+        let source = member
+            .volume
+            .as_ref()
+            .and_then(|volume| volume.identity().restored_from.as_ref());
+        if !source.is_some_and(SnapshotSource::is_of_volume) {
+            return Ok(());
+        }
+        let Some((password, snapshot)) = self.password_to_set(member).zip(member.awaited_snapshot()) else {
+            return Ok(());
+        };
+        let copy = snapshot.with_extension("part");
+        std::fs::copy(&snapshot, &copy).context("cannot copy the database to set the root password")?;
+        root_user::set_password(&copy, &password, options)?;
+        std::fs::File::open(&copy)?.sync_all()?;
+        std::fs::rename(&copy, &snapshot)?;
+        if let Some(session) = self.ctx.etcd.session() {
+            // The Secret may change before etcd has started.
+            session.accept(&password);
+        }
+        tracing::info!("the recovered data had another root password, and now has the Secret's");
+        Ok(())
+    }
+
     /// The restore that gives an empty cluster its users. `None` if it is to have none, or the image cannot restore.
     pub(super) fn restore_of_users(
         &self,

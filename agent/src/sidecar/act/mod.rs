@@ -241,8 +241,9 @@ impl Executor {
         let wal = member.observed.disk.wal;
         let before = wal.ok_or_else(|| anyhow::anyhow!("the volume no longer has etcd data"))?;
         // Check first that the recovery can succeed, or etcd would be stopped for nothing.
+        let copies = if self.password_to_set(member).is_some() { 2 } else { 1 };
         let volume = opened(&mut member.volume)?;
-        volume.check_space_for_copy()?;
+        volume.check_space_for_copies(copies)?;
         if member.observed.disk.foreign {
             database::check_version(&volume.database(), &self.ctx.config.etcd_image)?;
             database::check_quota(&volume.database(), QUOTA.of(&self.ctx.config.options()?))?;

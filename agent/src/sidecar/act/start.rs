@@ -67,6 +67,7 @@ impl Executor {
         args.extend(start_flags(seat, plan));
         let restore = match plan {
             StartPlan::New { token, from_snapshot } if *from_snapshot && !install_prepared(member)? => {
+                self.set_recovered_password(member, &options)?;
                 Some(self.restore_order(member, seat, token)?)
             }
             StartPlan::New {
