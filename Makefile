@@ -260,6 +260,8 @@ model: ## run the long searches of the membership model, and find its deliberate
 	$(call say,model: recoveries from a lost quorum)
 	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 3 --orders 1
 	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 2 --orders 2
+	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 3 --orders 0 --mixes
+	cargo run --locked -q --profile model -p muster-membership-model -- recovery --faults 1 --orders 1 --mixes
 	$(call say,model: rollbacks)
 	cargo run --locked -q --profile model -p muster-membership-model -- rollback --faults 2 --orders 1
 	cargo run --locked -q --profile model -p muster-membership-model -- rollback --faults 1 --orders 2

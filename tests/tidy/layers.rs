@@ -44,7 +44,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "crates/membership/src/",
         parent: &[],
-        order: "decide, sickness > running > starting > other_data > recovery > advice, backoff, busy, comparison, leader_change, quorum, rejoin, transferee > types > timing",
+        order: "decide, sickness > running > starting > other_data, second_cluster > recovery > advice, backoff, busy, comparison, leader_change, quorum, rejoin, transferee > types > timing",
     },
     Layers {
         program: "operator/src/",

@@ -60,6 +60,7 @@ impl Agent {
         wording::set_installer(self.ctx.workload.settings().installer);
         self.observer.observe(&mut self.member, needs).await;
         self.member.observed.disk_hangs = self.sickness.disk_hangs();
+        self.member.observed.misses_a_voter = !self.maintenance.unreachable_members().is_empty();
         self.maintenance.check_data(&mut self.member);
     }
 

@@ -29,8 +29,27 @@ pub(crate) fn start_over(me: &Me, cluster: ClusterId, restore: Option<&str>) -> 
         None => "to restore a backup, see docs/troubleshooting/disaster-recovery.md first; to start over with an empty store instead"
             .to_owned(),
     };
+    format!("{aim}: {}", abandon(me, cluster))
+}
+
+/// The choices for a volume of `cluster` that keeps the snapshot `restore` from being restored.
+pub(crate) fn restore_or_recover(me: &Me, cluster: ClusterId, restore: &str) -> String {
     format!(
-        "{aim}: {} patch configmap {}-birth --type merge -p '{{\"data\":{{\"abandoned\":\"{cluster}\"}}}}'",
+        "restore from {restore} as requested, which sets this volume's data of cluster {cluster} aside: `{}`; or give that restore \
+         up, and {}",
+        abandon(me, cluster),
+        recover(me)
+    )
+}
+
+fn abandon(me: &Me, cluster: ClusterId) -> String {
+    patch_record(me, &format!("\"abandoned\":\"{cluster}\""))
+}
+
+/// The command that merges these JSON `entries` into the birth record.
+fn patch_record(me: &Me, entries: &str) -> String {
+    format!(
+        "{} patch configmap {}-birth --type merge -p '{{\"data\":{{{entries}}}}}'",
         kubectl(me),
         me.cluster_name(),
     )
@@ -38,34 +57,43 @@ pub(crate) fn start_over(me: &Me, cluster: ClusterId, restore: Option<&str>) -> 
 
 /// The command that confirms that data without a recorded owner belongs to this cluster.
 pub(crate) fn adopt(me: &Me, cluster: ClusterId) -> String {
+    let entries = format!(
+        "\"phase\":\"formed\",\"clusterID\":\"{cluster}\"{}",
+        namespace_entry(me)
+    );
     format!(
-        "if this is the original cluster and not a copy: {} patch configmap {}-birth --type merge -p \
-         '{{\"data\":{{\"phase\":\"formed\",\"clusterID\":\"{cluster}\"{}}}}}'",
-        kubectl(me),
-        me.cluster_name(),
-        namespace_entry(me),
+        "if this is the original cluster and not a copy: {}",
+        patch_record(me, &entries)
     )
 }
 
-/// The command that records `cluster` as the successor of the one in `birth`. The founder and the origin in the birth record
-/// are that other cluster's, so the patch removes them. New members learn from the record whether to use an `own_token_key`.
-pub(crate) fn continue_with(me: &Me, cluster: ClusterId, birth: &Birth, own_token_key: bool) -> String {
-    let earlier = birth.predecessors.iter().filter(|id| **id != cluster);
-    let predecessors: Vec<_> = earlier.chain(&birth.cluster).map(ToString::to_string).collect();
-    let token_key = if own_token_key {
-        format!(",\"ownTokenKeys\":\"{cluster}\"")
-    } else {
-        String::new()
-    };
-    format!(
-        "continue with {cluster}: {} patch configmap {}-birth --type merge -p \
-         '{{\"data\":{{\"phase\":\"formed\",\"clusterID\":\"{cluster}\",\"predecessors\":\"{}\",\"abandoned\":null,\
-         \"token\":null,\"restoredFrom\":null{token_key}{}}}}}'",
-        kubectl(me),
-        me.cluster_name(),
-        predecessors.join(","),
-        namespace_entry(me),
-    )
+/// The command that records `cluster` as the successor of `other`, and of the one in `birth`. If that is another cluster, the patch
+/// removes its founder and its origin. New members learn from the record whether to use an `own_token_key`.
+pub(crate) fn continue_with(
+    me: &Me,
+    cluster: ClusterId,
+    other: ClusterId,
+    birth: &Birth,
+    own_token_key: bool,
+) -> String {
+    // The last predecessor stays the one from whose data the cluster started.
+    let mut replaced = Vec::from_iter(birth.predecessors.iter().chain(&birth.cluster).copied());
+    if !replaced.contains(&other) {
+        replaced.insert(0, other);
+    }
+    replaced.retain(|id| *id != cluster);
+    let predecessors = Vec::from_iter(replaced.iter().map(ToString::to_string)).join(",");
+    let mut entries = format!(
+        "\"phase\":\"formed\",\"clusterID\":\"{cluster}\",\"predecessors\":\"{predecessors}\",\"abandoned\":null"
+    );
+    if birth.cluster != Some(cluster) {
+        entries += ",\"token\":null,\"restoredFrom\":null";
+        if own_token_key {
+            entries += &format!(",\"ownTokenKeys\":\"{cluster}\"");
+        }
+        entries += &namespace_entry(me);
+    }
+    format!("continue with {cluster}: `{}`", patch_record(me, &entries))
 }
 
 /// The patch entry that shows that a birth record without a founder was not copied from another namespace.
@@ -98,10 +126,13 @@ pub(crate) fn scale_up(me: &Me, replicas: u32) -> String {
     )
 }
 
-/// The command that recovers the cluster from one seat's data.
+/// The advice to recover the cluster from one seat's data.
 pub(crate) fn recover(me: &Me) -> String {
-    let (name, flag) = (me.cluster_name(), plugin_flag(me));
-    format!("recover the cluster from one seat's data: kubectl muster recover {name}{flag}")
+    format!("recover the cluster from one seat's data: {}", recover_command(me))
+}
+
+pub(crate) fn recover_command(me: &Me) -> String {
+    format!("kubectl muster recover {}{}", me.cluster_name(), plugin_flag(me))
 }
 
 /// The command that gives this seat a new member on a new volume.

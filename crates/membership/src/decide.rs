@@ -7,7 +7,7 @@ use crate::running::{self, leave, planned_restart, refused_removals, replacement
 use crate::starting::{self, bootstrap_claim, failed_starts};
 use crate::timing::{BUSY_INTERVAL, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_CONNECT};
 use crate::types::{Action, Decision, Draft, Launcher, Memory, Need, Observed, Phase, PlannedRestart, Time};
-use crate::{backoff, other_data};
+use crate::{backoff, other_data, second_cluster};
 
 /// Decides what this seat's agent does next.
 ///
@@ -43,7 +43,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
             {
                 wait_for_container("the pod is terminating; waiting for the etcd container to report its state")
             }
-            _ if observed.hook_waits => leave::after_failed_removal(observed, &memory, now)
+            _ if observed.hook_waits => leave::after_failed_removal(observed, &mut memory, now)
                 .or_else(|| bootstrap_claim::release(observed, &memory, now))
                 .unwrap_or_else(|| nothing_to_leave(observed)),
             Launcher::Absent => wait_for_container("waiting for the etcd container to start"),
@@ -72,6 +72,7 @@ pub fn decide(observed: &Observed, memory: &Memory, now: Time) -> Decision {
     refused_removals::replace_leader(&mut draft, observed, &mut memory, now);
     leave::forget_ended_drain(&draft, &mut memory);
     planned_restart::forget_interrupted_turn(&draft, observed, &mut memory);
+    second_cluster::forget_at_start(&draft, &mut memory);
     other_data::beside(&mut draft, observed, &mut memory, now);
     draft.decision(memory, now)
 }

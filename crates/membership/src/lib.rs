@@ -41,6 +41,7 @@
 //!           │                                  └─ outage                    there is no leader
 //!           └─ recovery/  a new cluster replaces the old one: after quorum loss, or in a rollback
 //!   quorum, transferee, rejoin, backoff, advice, timing    shared by these
+//!   second_cluster  a seat whose data is of another cluster than another seat's
 //!   other_data    a voter whose data differs from the majority's, according to a `comparison`
 //!   busy          whether an etcd that does not serve makes progress
 //!   sickness/     the restart of a member that cannot serve beside a quorum, which the agent asks for apart from `decide`
@@ -57,7 +58,8 @@
 //! exceptions and limits.
 //!
 //! 1. **One cluster.** Once the birth record is claimed, only the volume that it names starts etcd as a new cluster,
-//!    and only if that volume never had a WAL (`starting::bootstrap`, `starting::bootstrap_claim`).
+//!    and only if that volume never had a WAL (`starting::bootstrap`, `starting::bootstrap_claim`). Of two clusters
+//!    whose volumes meet, one waits (`second_cluster`).
 //! 2. **No amnesia.** An empty volume never starts under a member ID that an earlier volume used. The old member is
 //!    removed and a new learner is added (`starting::join`).
 //! 3. **Quorum.** A seat always joins as a learner. A voter is removed, or a learner promoted, only if the live voters
@@ -67,7 +69,7 @@
 //! 5. **A live voter of a wanted seat remains** after every removal ([`quorum`]).
 //! 6. **Uncertainty never acts.** A failed or stale read justifies no change. An unresponsive voter of a wanted seat is
 //!    removed only if a replacement order names it (`running::replacement`).
-//! 7. **Data comes first.** Only a requested rollback stops a cluster that is serving (`recovery::rollback`).
+//! 7. **Data comes first.** Only a requested rollback (`recovery::rollback`) or invariant 1 stops a cluster that is serving.
 //! 8. **Nothing is deleted in order to join.** Data that blocks a join is archived (`rejoin`, `starting::resume`). The
 //!    newest copy of a member's data is kept until the seat votes again. The operator deletes a PVC only after an agent
 //!    has confirmed the removal that the operator ordered (`running::replacement`).
@@ -83,6 +85,7 @@ pub mod quorum;
 mod recovery;
 mod rejoin;
 mod running;
+mod second_cluster;
 pub mod sickness;
 mod starting;
 pub mod timing;

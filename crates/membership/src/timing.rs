@@ -67,6 +67,10 @@ pub const TIME_TO_CONFIRM_LOSS: Duration = Duration::from_secs(60);
 /// How long a rollback's switch may take, until the members have stopped and the founder has begun. Then all members
 /// resume.
 pub const TIME_TO_SWITCH: Duration = Duration::from_secs(30);
+/// How long a seat waits for the outcome of another cluster's start before its message offers the choice between the two.
+pub(crate) const TIME_TO_OFFER_CHOICE: Duration = Duration::from_secs(30);
+/// How long a wanted seat may lack a member before the leader's agent looks for another cluster there.
+pub(crate) const TIME_TO_MISS_MEMBER: Duration = Duration::from_secs(5);
 /// How long the hook waits for the founder to release its bootstrap claim.
 pub const TIME_TO_RETURN_CLAIM: Duration = Duration::from_secs(5);
 /// How long the hook waits for the launcher to connect to an agent that has just started.

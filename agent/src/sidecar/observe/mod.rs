@@ -15,6 +15,7 @@ mod old_limits;
 mod old_users;
 mod peers;
 mod read;
+mod reports;
 mod snapshot;
 mod unread;
 mod volume;

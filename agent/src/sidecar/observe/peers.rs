@@ -11,12 +11,13 @@ use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, REPORT_PORT};
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::protocol::transport::Transport;
 use muster_api::values::version::MinorVersion;
-use muster_membership::{AgentReport, ClusterId, MemberId, Peer, Reading, Reason, Seat, Stop, Time};
+use muster_membership::{ClusterId, MemberId, Peer, Reading, Reason, Seat, Time};
 use tokio::sync::Notify;
 
 use super::Observer;
 use super::PEER_TIMEOUT;
 use super::read::{merge_reading, timed};
+use super::reports::for_core;
 use super::unread::Cause;
 use crate::etcd::{Failure, MemberStatus};
 use crate::kubernetes::PeerAddress;
@@ -100,27 +101,7 @@ impl Observer {
         let version = |report: &StatusReport| report.member_id.and(MinorVersion::of(&report.version));
         let version = report.as_ref().ok().and_then(version);
         let has_member = report.as_ref().ok().map(|report| (seat, report.member_id.is_some()));
-        let report = report.map(|report| AgentReport {
-            has_data: report.has_data || report.member_id.is_some(),
-            snapshot_bytes: report.snapshot_bytes,
-            join_attempts: report.join_attempts,
-            cut_off: report.cut_off,
-            learner_places: report.learner_places,
-            beyond_3_5: report.beyond_3_5,
-            downgrades: report.downgrades,
-            foreign_revision: report.adoptable_revision,
-            offers_own_data: report.offers_own_data,
-            uptime_seconds: report.uptime_seconds,
-            slow_disk: report.disk.is_some_and(|disk| disk.slow),
-            busy: report.busy,
-            unverified: report.unverified,
-            outvoted: report.outvoted,
-            stop: match (report.terminating, report.awaits_turn) {
-                (_, true) => Stop::AwaitsTurn,
-                (true, false) => Stop::Imminent,
-                (false, false) => Stop::Unplanned,
-            },
-        });
+        let report = report.map(|report| for_core(&report));
         merge_reading(&mut peer.agent, at, Some(report.map_err(|error| error.unread())));
         OtherSeat {
             peer,

@@ -79,6 +79,9 @@ enum Command {
         /// The maximum number of recovery requests.
         #[arg(long, default_value_t = 1)]
         orders: u8,
+        /// Also lose the birth record, and give seats the volumes of an unrelated cluster.
+        #[arg(long)]
+        mixes: bool,
     },
     /// Searches every state of the separate model of a rollback.
     Rollback {
@@ -186,7 +189,10 @@ fn main() -> ExitCode {
         }
         Command::Bugs => bugs(),
         Command::Table { orders } => table::print(orders),
-        Command::Recovery { faults, orders } => small(recovery::World::serving(faults, orders), faults, orders),
+        Command::Recovery { faults, orders, mixes } => {
+            let start = recovery::World::serving(faults, orders);
+            small(recovery::World { mixes, ..start }, faults, orders)
+        }
         Command::Rollback {
             members,
             faults,

@@ -4,7 +4,7 @@
 //! # Flow
 //!
 //! 1. When a seat's etcd has had no leader for a while, its agent generates a name for the outage and reports it.
-//! 2. The administrator writes that name to the birth record.
+//! 2. The administrator writes that name to the birth record, which must name the seat's cluster.
 //! 3. The seat claims the record for the successor, stops etcd, and checks once more that the old cluster has no quorum.
 //! 4. It records `begun`, archives its data except for the database, and bootstraps the successor.
 //! 5. Once the successor has formed and responds, the other seats archive their data and join it.
@@ -22,13 +22,14 @@
 //! - Until `begun`, any agent whose member of the old cluster has a leader and a working disk may withdraw the claim,
 //!   because the claiming seat may never return. The data is untouched until then, because that quorum may need this member.
 //! - If the WAL shows that a leader appeared while etcd was stopping, etcd starts again and gets time to find it.
-//! - No other member is stopped before step 5.
+//! - No other member of the old cluster is stopped before the successor has formed.
 //!
 //! # Assumptions
 //!
 //! Only the administrator can know that the quorum is lost permanently. No agent starts a recovery by itself.
 
 pub(crate) mod etcdutl;
+pub(crate) mod forgotten;
 pub(crate) mod outlived;
 pub(crate) mod rollback;
 
@@ -87,7 +88,7 @@ pub(crate) fn while_running(observed: &Observed, now: Time) -> Option<Draft> {
     let has_leader = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
     if let Some(successor) = serving_successor(observed, own, now) {
         let why =
-            format!("the cluster was recovered on request from another seat's data, as {successor}: stopping etcd");
+            format!("the cluster was replaced on request by {successor}, from another seat's data: stopping etcd");
         return Some(Draft::act(Phase::Joining, Reason::Superseded, why, [Action::EndForSuccessor]).reading(NEEDS));
     }
     if has_leader {
@@ -103,6 +104,9 @@ pub(crate) fn while_running(observed: &Observed, now: Time) -> Option<Draft> {
                 Action::WithdrawRecovery,
             )
         });
+    }
+    if let Some(draft) = forgotten::stop(observed, own, now) {
+        return Some(draft);
     }
     if !is_leaderless(observed, now) || observed.lacks_etcdutl {
         return None;

@@ -23,7 +23,7 @@ pub(crate) fn refusal(observed: &Observed, wanted: Wanted, now: Time) -> Option<
         let why = format!(
             "the birth record names cluster {recorded}, but no seat has its data, and cluster {serving} is serving; if \
              the volumes of {recorded} are permanently lost, {}",
-            advice::continue_with(&observed.me, serving, birth, false)
+            advice::continue_with(&observed.me, serving, recorded, birth, false)
         );
         Draft::wait(Phase::Refused, Reason::WrongCluster, why, REST_INTERVAL)
     })
@@ -40,7 +40,7 @@ pub(crate) fn report(observed: &Observed, serving: ClusterId, now: Time) -> Opti
     let why = format!(
         "cluster {serving} is serving, but the birth record names cluster {recorded}, so no new member can join; if you \
          do not need the data of {recorded}, {}",
-        advice::continue_with(&observed.me, serving, birth, observed.disk.own_token_key)
+        advice::continue_with(&observed.me, serving, recorded, birth, observed.disk.own_token_key)
     );
     Some(Draft::wait(
         Phase::Voter,
@@ -50,7 +50,7 @@ pub(crate) fn report(observed: &Observed, serving: ClusterId, now: Time) -> Opti
     ))
 }
 
-/// Whether the successor of `serving` has formed, and no seat had its data at the last poll. Otherwise the recovery or the
+/// Whether the record will keep naming the successor of `serving`, and no seat had its data at the last poll. Otherwise the recovery or the
 /// rollback may be under way, or this is an old majority that is cut off from the successor.
 fn is_left_alone(observed: &Observed, birth: &Birth, serving: ClusterId, now: Time) -> bool {
     let wanted = observed.hint.and_then(|hint| hint.seats());
@@ -58,7 +58,9 @@ fn is_left_alone(observed: &Observed, birth: &Birth, serving: ClusterId, now: Ti
         return false;
     };
     let is_recent = now.since(*at) <= FRESHNESS + READ_TIMEOUT;
-    birth.phase == BirthPhase::Formed && is_recent && has_only(serving, observed, peers, wanted, *at)
+    // Only the direct predecessor can withdraw a claim.
+    let is_final = birth.phase == BirthPhase::Formed || birth.predecessors.last() != Some(&serving);
+    is_final && is_recent && has_only(serving, observed, peers, wanted, *at)
 }
 
 /// Whether every other seat runs a member of `serving`, or has an empty volume.

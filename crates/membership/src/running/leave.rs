@@ -304,7 +304,7 @@ fn remove_self(me: MemberId, ends: bool) -> Draft {
 /// Restarts etcd if it was stopped in order to leave but the removal failed, while the hook still waits. The cluster
 /// may have lost another voter and need this one, so it serves again and leaves while running. `None` in any other
 /// case.
-pub(crate) fn after_failed_removal(observed: &Observed, memory: &Memory, now: Time) -> Option<Draft> {
+pub(crate) fn after_failed_removal(observed: &Observed, memory: &mut Memory, now: Time) -> Option<Draft> {
     let wal = observed.disk.wal.filter(|_| memory.ended_to_leave)?;
     if observed.disk.tombstone == Some(wal) || observed.disk.foreign || observed.disk.unreadable.is_some() {
         return None;

@@ -1,6 +1,7 @@
 //! Decisions while etcd is running.
 //!
-//! A step of a [`recovery`] or an [`adoption`] comes first. Otherwise, if etcd responds, the first of these that applies decides:
+//! A step of a [`recovery`] or an [`adoption`] comes first, and then the stop for a [`second_cluster`].
+//! Otherwise, if etcd responds, the first of these that applies decides:
 //!
 //! 1. [`leave`]: the seat is unwanted, or its pod is terminating and stops in its [`turn`].
 //! 2. [`promote`]: the member is a learner.
@@ -34,15 +35,17 @@ use std::time::Duration;
 
 use muster_reasons::Reason;
 
-use crate::other_data;
 use crate::recovery::{self, etcdutl, outlived};
 use crate::starting::adoption;
 use crate::timing::{BUSY_INTERVAL, FRESHNESS, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_END, TURN_INTERVAL};
 use crate::types::{Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Workload};
+use crate::{other_data, second_cluster};
 
 /// Decides while etcd is running.
 pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {
-    let succession = recovery::while_running(observed, now).or_else(|| adoption::own_data(observed, now));
+    let succession = recovery::while_running(observed, now)
+        .or_else(|| adoption::own_data(observed, now))
+        .or_else(|| second_cluster::while_running(observed, memory, now));
     let mut draft = match (succession, observed.local.fresh(now)) {
         (Some(draft), _) => draft,
         (None, None) => without_answer(observed, memory, now),
@@ -53,9 +56,12 @@ pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Dr
     }
     draft.actions.extend(learner_restart::restart(observed, now));
     draft.needs.extend(recovery::needs(observed, now));
+    if pending_work::misses_a_seat(observed, now) && observed.peers.is_stale(now) {
+        draft.needs.insert(Need::Peers);
+    }
     let led = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
-    memory.ended_for_successor =
-        !led && (memory.ended_for_successor || draft.actions.contains(&Action::EndForSuccessor));
+    let ends = draft.actions.contains(&Action::EndForSuccessor) && draft.reason != Some(Reason::WrongCluster);
+    memory.ended_for_successor = !led && (memory.ended_for_successor || ends);
     // From now on, a missing WAL means that data was lost, not that etcd has yet to start.
     if observed.disk.wal.is_some() && !observed.disk.wal_seen {
         draft.actions.insert(0, Action::NoteWal);

@@ -3,6 +3,7 @@
 
 use crate::advice;
 use crate::quorum::quorum;
+use crate::recovery::forgotten;
 use crate::types::{MemberList, Observed, Time};
 
 /// Says that there is no quorum and, once that has lasted, which command an administrator can run.
@@ -27,19 +28,32 @@ pub(crate) fn since_start(observed: &Observed, now: Time) -> Option<String> {
             advice::scale_up(&observed.me, enough)
         ),
         _ => format!(
-            "etcd has no leader: fewer than {need} of {voters} voters respond; it recovers when enough are back; if \
+            "etcd has no leader{}: fewer than {need} of {voters} voters respond; it recovers when enough are back; if \
              they are permanently lost, {}",
-            if observed.lacks_etcdutl {
-                format!(
-                    "first {}, then {}",
-                    advice::change_image(),
-                    advice::recover(&observed.me)
-                )
-            } else {
-                advice::recover(&observed.me)
-            }
+            unrecorded(observed).unwrap_or_default(),
+            way_out(observed)
         ),
     })
+}
+
+/// The cluster's ID, if a request for a recovery has to write that to the birth record.
+fn unrecorded(observed: &Observed) -> Option<String> {
+    let (birth, wal) = observed.known_record().zip(observed.disk.wal)?;
+    let clause = format!(" in cluster {}, which the birth record does not name", wal.cluster);
+    birth.cluster.is_none().then_some(clause)
+}
+
+fn way_out(observed: &Observed) -> String {
+    let restore = observed.known_record().and_then(forgotten::awaited_restore);
+    let advice = match restore.zip(observed.disk.wal) {
+        Some((restore, wal)) => advice::restore_or_recover(&observed.me, wal.cluster, restore),
+        None => advice::recover(&observed.me),
+    };
+    if observed.lacks_etcdutl {
+        format!("first {}, then {advice}", advice::change_image())
+    } else {
+        advice
+    }
 }
 
 /// The number of replicas that brings back a quorum of the voters, whose seats need not be the lowest ones.

@@ -1,7 +1,8 @@
 //! Detects pending work for other members from the local etcd's member list and the watch. Both may be stale, so the
 //! result justifies a read and never an action.
 
-use crate::types::{Member, Observed, Wanted, Workload};
+use crate::timing::TIME_TO_MISS_MEMBER;
+use crate::types::{Member, Observed, Time, Wanted, Workload};
 
 /// Whether a wanted seat has no member yet.
 pub(crate) fn lacks_members(observed: &Observed) -> bool {
@@ -9,6 +10,16 @@ pub(crate) fn lacks_members(observed: &Observed) -> bool {
         return false;
     };
     wanted.seats().any(|seat| list.of(seat).next().is_none())
+}
+
+/// Whether the local member leads, and some seat has not taken part in its cluster for a while. Another cluster may serve there.
+pub(crate) fn misses_a_seat(observed: &Observed, now: Time) -> bool {
+    let status = observed.local.fresh(now);
+    let leads = status.is_some_and(|status| status.leader == Some(status.identity.member));
+    let has_lasted = observed
+        .view_since
+        .is_some_and(|since| now.since(since) >= TIME_TO_MISS_MEMBER);
+    leads && (observed.misses_a_voter || (has_lasted && lacks_members(observed)))
 }
 
 /// Whether there is a learner or a member of an unwanted seat. A learner that belongs to no seat is left to an

@@ -25,7 +25,6 @@ use std::time::Duration;
 
 use muster_reasons::Reason;
 
-use crate::advice;
 use crate::recovery::{self, etcdutl};
 use crate::starting::founder::{unread, wait, wait_for_founder, wait_to_bootstrap, wanted_to_bootstrap};
 use crate::starting::{bootstrap_claim, join, migration};
@@ -34,6 +33,7 @@ use crate::types::{
     Action, Birth, BirthPhase, ClusterId, Draft, Freshness, Memory, Need, Observed, Phase, Seat, StartPlan, Time,
     Wanted, either, founding_cluster_id,
 };
+use crate::{advice, second_cluster};
 
 /// Decides for a volume without a WAL.
 pub(crate) fn without_data(observed: &Observed, memory: &mut Memory, now: Time) -> Draft {
@@ -89,7 +89,11 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
             if let Some(snapshot) = &birth.snapshot {
                 etcdutl::required(observed, snapshot)?;
             }
-            Ok(found(observed, birth, token))
+            let draft = found(observed, birth, token);
+            if !draft.actions.is_empty() {
+                second_cluster::may_found(observed, birth, now)?;
+            }
+            Ok(draft)
         }
         // The founder has served, so this volume had a WAL, even if the marker for that is gone too.
         (BirthPhase::Formed, Some(_)) => Ok(join::lost_wal()),

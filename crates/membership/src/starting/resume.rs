@@ -10,22 +10,25 @@
 //! | This seat stopped etcd for a [`recovery`] | The data is archived, and its database kept |
 //! | etcd cannot open the data, and the others have a quorum | The data is archived, once per volume |
 //! | This seat stopped etcd because a majority has [`other_data`] | The data is archived, once per volume |
+//! | Its cluster was abandoned for a restore, and is [`forgotten`] | The data is archived |
+//! | Another seat has a [`second_cluster`] that serves or starts | The seat waits |
 //! | The birth record and the peers name another cluster | The seat refuses to start |
 //! | The volume has no recorded owner | The seat waits for [`origin`] to confirm it |
 
 use muster_reasons::Reason;
 
 use crate::quorum::quorum;
+use crate::recovery::forgotten;
 use crate::starting::origin;
 use crate::timing::REST_INTERVAL;
 use crate::types::{
     Action, ArchiveReason, ClusterId, Draft, Freshness, Identity, MemberList, Memory, Need, Observed, Phase, StartPlan,
     Time, either,
 };
-use crate::{other_data, recovery, rejoin};
+use crate::{other_data, recovery, rejoin, second_cluster};
 
 /// Decides for a volume with a WAL. `corrupt` is true if etcd could not open it at the last start.
-pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: &Memory, now: Time) -> Draft {
+pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: &mut Memory, now: Time) -> Draft {
     if observed.disk.tombstone == Some(wal) {
         return either(rejoin::removed(observed, wal, now));
     }
@@ -44,7 +47,8 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
     if !serves
         && list != Freshness::Stale
         && memory.ended_for_successor
-        && let Some(draft) = recovery::without_etcd(observed, wal, now)
+        && let Some(draft) =
+            recovery::without_etcd(observed, wal, now).or_else(|| forgotten::set_aside(observed, wal, now))
     {
         return draft;
     }
@@ -52,14 +56,23 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
         return draft;
     }
     match list {
-        Freshness::Stale => Draft::read([Need::List(Some(wal.cluster))]),
-        Freshness::Failed(_) => start(
-            Reason::Resuming,
-            "no member of this cluster responds to a linearizable read: starting etcd from its data",
+        Freshness::Stale => Draft::read([Need::List(Some(wal.cluster)), Need::Peers]),
+        Freshness::Failed(_) => either(
+            second_cluster::may_resume(observed, wal.cluster, memory, now).map(|()| {
+                start(
+                    Reason::Resuming,
+                    "no member of this cluster responds to a linearizable read: starting etcd from its data",
+                )
+            }),
         ),
         Freshness::Fresh(list) if list.cluster == wal.cluster => {
             if !list.members.contains_key(&wal.member) {
                 either(rejoin::removed(observed, wal, now))
+            } else if memory.rival.is_some()
+                && let Err(draft) = second_cluster::may_resume(observed, wal.cluster, memory, now)
+            {
+                // The members that still serve are about to give way too, and must not get their quorum back meanwhile.
+                draft
             } else if corrupt && !observed.disk.corrupt_before {
                 archive_corrupt_data(observed, wal, list, now)
             } else {
@@ -69,7 +82,7 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
                 )
             }
         }
-        Freshness::Fresh(list) => another_cluster_answers(observed, wal, list, now),
+        Freshness::Fresh(list) => either(another_cluster_answers(observed, wal, list, memory, now)),
     }
 }
 
@@ -80,7 +93,7 @@ fn start(reason: Reason, why: &str) -> Draft {
 /// Archives the data of a cluster that was recovered as `successor`, so that this seat can join that.
 fn superseded(observed: &Observed, wal: Identity, successor: ClusterId, now: Time) -> Result<Draft, Draft> {
     let gone = format!(
-        "cluster {} was recovered on request from another seat's data, as {successor}",
+        "cluster {} was replaced on request by {successor}, from another seat's data",
         wal.cluster
     );
     rejoin::superseded_cluster(observed, wal, &gone, now)
@@ -114,27 +127,34 @@ fn archive_corrupt_data(observed: &Observed, wal: Identity, list: &MemberList, n
 }
 
 /// Decides when the peers respond with another cluster's ID. That alone proves nothing, because pod addresses are
-/// reused. The volume is refused only if the birth record names that cluster too.
-fn another_cluster_answers(observed: &Observed, wal: Identity, list: &MemberList, now: Time) -> Draft {
-    match observed.birth.check(now) {
-        Freshness::Stale => Draft::read([Need::Birth, Need::List(Some(wal.cluster))]),
-        Freshness::Fresh(Some(birth)) if recovery::successor(birth, wal.cluster) == Some(list.cluster) => {
-            either(superseded(observed, wal, list.cluster, now))
-        }
-        Freshness::Fresh(Some(birth)) if birth.cluster == Some(list.cluster) => Draft::wait(
-            Phase::Refused,
-            Reason::WrongCluster,
-            format!(
-                "the volume holds data of cluster {}, but the birth record and the members name cluster {}: give \
-                 the seat the correct volume or an empty one",
-                wal.cluster, list.cluster
-            ),
-            REST_INTERVAL,
-        )
-        .reading([Need::Birth, Need::List(Some(wal.cluster))]),
-        _ => start(
-            Reason::Resuming,
-            "no member of this cluster responds: starting etcd from its data",
-        ),
+/// reused. The seat waits only if that pod's agent or the birth record confirms it.
+fn another_cluster_answers(
+    observed: &Observed,
+    wal: Identity,
+    list: &MemberList,
+    memory: &mut Memory,
+    now: Time,
+) -> Result<Draft, Draft> {
+    let all = [Need::Birth, Need::Peers, Need::List(Some(wal.cluster))];
+    let record = match observed.birth.check(now) {
+        Freshness::Stale => return Err(Draft::read(all)),
+        Freshness::Fresh(record) => record.as_ref(),
+        Freshness::Failed(_) => None,
+    };
+    if record.is_some_and(|birth| recovery::successor(birth, wal.cluster) == Some(list.cluster)) {
+        return superseded(observed, wal, list.cluster, now);
     }
+    second_cluster::may_resume(observed, wal.cluster, memory, now)?;
+    if record.is_some_and(|birth| birth.cluster == Some(list.cluster)) {
+        let why = format!(
+            "the volume holds data of cluster {}, but the birth record and the members name cluster {}: give \
+             the seat the correct volume or an empty one",
+            wal.cluster, list.cluster
+        );
+        return Err(Draft::wait(Phase::Refused, Reason::WrongCluster, why, REST_INTERVAL).reading(all));
+    }
+    Ok(start(
+        Reason::Resuming,
+        "no member of this cluster responds: starting etcd from its data",
+    ))
 }

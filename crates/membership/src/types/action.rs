@@ -85,7 +85,7 @@ pub enum Action {
     /// Record, by compare-and-swap, that the successor begins. From then on, the previous cluster cannot withdraw the
     /// claim.
     BeginRecovery,
-    /// Stop the local etcd, because a successor has replaced its cluster or is about to.
+    /// Stop the local etcd, because another cluster has taken the place of its own, or is about to.
     EndForSuccessor,
     /// Archive the volume's data, but keep its database as the snapshot that the successor starts from.
     KeepDatabase,

@@ -8,7 +8,7 @@ use muster_reasons::Reason;
 
 use crate::timing::{BUSY_INTERVAL, LONGEST_ATTEMPT_PAUSE};
 use crate::types::action::{Action, Phase};
-use crate::types::ids::{MemberId, Time};
+use crate::types::ids::{ClusterId, MemberId, Seat, Time};
 
 /// The last known progress of a learner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -114,6 +114,17 @@ impl Turn {
     }
 }
 
+/// A seat that has data of another cluster than the local one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Rival {
+    /// The seat.
+    pub seat: Seat,
+    /// Its cluster.
+    pub cluster: ClusterId,
+    /// Whether that cluster has its own key for login tokens. Only for messages.
+    pub own_token_key: bool,
+}
+
 /// The state between two decisions. The agent passes it back unchanged, except for `pruned`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
@@ -126,6 +137,8 @@ pub struct Memory {
     pub ended_to_leave: bool,
     /// Whether the local etcd was stopped for a successor of its cluster, and has had no leader since.
     pub ended_for_successor: bool,
+    /// The seat to whose cluster this one has given way.
+    pub rival: Option<Rival>,
     /// Since when the preStop hook has been waiting.
     pub hook_since: Option<Time>,
     /// This voter's turn to stop, while the hook waits or a defragmentation is requested.

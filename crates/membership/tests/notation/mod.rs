@@ -33,6 +33,8 @@
 //! pod 0: foreign 5, its own                                     it offers its own data for an adoption
 //! too low: quota | transactions | none                          a limit that is too low for the external cluster
 //! pod 0: …, agent cut off, learner number 2                    its agent has lost the API server; its join attempts
+//! pod 0: …, holds c2, starts | serves                           the cluster of its data, and what its agent says of its etcd
+//! voter: missed | heard                                         whether the leader receives nothing from a voter
 //! pod 0: …, up 60                                               seconds since its agent started
 //! pod 0: …, slow disk                                          its agent reports a slow disk
 //! pod 0: …, of 3.6                                              its etcd has several learner slots instead of one
@@ -152,6 +154,7 @@ impl Scene {
             "replicas" => o.replicas = Some(number(value)?),
             "leaderless" => o.leaderless_since = Some(since(value, self.now)?),
             "outage" => o.outage = (value != "none").then(|| value.to_owned()),
+            "voter" => o.misses_a_voter = value == "missed",
             "disk" => o.disk_hangs = value == "hangs",
             "etcdutl" => o.lacks_etcdutl = value == "missing",
             "password" => o.lacks_password = value == "unusable",

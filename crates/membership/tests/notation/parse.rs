@@ -219,6 +219,9 @@ pub(super) fn status(value: &str) -> Result<EtcdStatus, String> {
 fn report(has_data: bool) -> AgentReport {
     AgentReport {
         has_data,
+        cluster: None,
+        service: Service::Stopped,
+        own_token_key: false,
         snapshot_bytes: 0,
         join_attempts: 1,
         cut_off: false,
@@ -254,6 +257,11 @@ pub(super) fn peer(value: &str) -> Result<Peer, String> {
             _ if word.starts_with("up ") => {
                 agent.get_or_insert_with(|| report(true)).uptime_seconds = Some(number(&word["up ".len()..])?);
             }
+            _ if word.starts_with("holds ") => {
+                agent.get_or_insert_with(|| report(true)).cluster = Some(ClusterId(id(&word["holds ".len()..])?));
+            }
+            "serves" => agent.get_or_insert_with(|| report(true)).service = Service::Serving,
+            "starts" => agent.get_or_insert_with(|| report(true)).service = Service::Starting,
             "awaits its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::AwaitsTurn,
             "claims its turn" => agent.get_or_insert_with(|| report(true)).stop = Stop::Imminent,
             "busy" => agent.get_or_insert_with(|| report(true)).busy = true,

@@ -292,6 +292,7 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         peers: c.reading(|c| c.peers(seat, leader)),
         retires: c.rarely(4),
         database: u64::from(c.up_to(9)) << 27,
+        misses_a_voter: false,
         disk_hangs: bytes.last().is_some_and(|byte| byte % 8 == 4),
         lacks_password: bytes.last().is_some_and(|byte| byte % 8 == 6),
         record_emptied: bytes.last().is_some_and(|byte| byte % 8 == 5),
@@ -415,6 +416,10 @@ pub(crate) fn with_data(mut o: Observed, peers_answer: bool) -> Observed {
         }
         _ => {
             o.list.fail(NOW, Unread::Silent);
+            // The pods are read together with the list.
+            if o.peers.fresh(NOW).is_none() {
+                o.peers.fail(NOW, Unread::Silent);
+            }
             // Data without a recorded owner would need confirmation that it is not a copy.
             o.disk.nameless = false;
         }

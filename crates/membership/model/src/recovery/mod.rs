@@ -3,19 +3,24 @@
 //!
 //! The main model has one cluster. Here the old cluster and its successor may exist at once, and what matters is which
 //! of them runs where. Membership changes are therefore left out: a seat without data joins the cluster that serves.
+//! In some searches the birth record is lost too, and volumes of an unrelated cluster appear.
 
+mod admin;
 mod step;
 pub(crate) mod view;
 
-use muster_membership::{Action, Memory, decide};
+use muster_membership::{Action, Rival};
 
 use crate::exhaustive::{Broken, Fingerprints, SmallWorld};
-use crate::time::NOW;
 
 /// The number of seats.
 pub const SEATS: usize = 3;
 /// The initial cluster. Its successors have higher numbers.
 pub const OLD: u8 = 1;
+/// The cluster of an earlier installation, which also had three members.
+pub const UNRELATED: u8 = 9;
+/// The limit of the clusters' numbers.
+const CLUSTERS: u8 = 10;
 
 /// A deliberate bug, which the search must find.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -24,6 +29,10 @@ pub enum Bug {
     ArchivesFirst,
     /// The founder does not check its WAL after etcd has stopped.
     IgnoresLateEntries,
+    /// No agent reports the cluster of its data.
+    HidesItsCluster,
+    /// No agent reports that it is about to start etcd.
+    HidesItsStart,
 }
 
 /// A volume.
@@ -54,6 +63,10 @@ pub struct RecoveringSeat {
     pub starting: bool,
     /// Whether its agent has stopped etcd for a successor.
     pub ended: bool,
+    /// Whether its agent has announced that etcd is about to start.
+    pub announced: bool,
+    /// The seat to whose cluster it has given way.
+    pub rival: Option<Rival>,
     /// The number of its current outage.
     pub outage: u8,
     /// The action that it has decided on but not taken yet.
@@ -74,14 +87,14 @@ pub struct Plan {
 pub struct Record {
     /// True if the cluster has served.
     pub formed: bool,
-    /// The cluster.
+    /// The cluster; 0 if the record is unclaimed.
     pub cluster: u8,
     /// The founder's seat and volume, if known.
     pub founder: Option<(u8, u8)>,
     /// The cluster that it replaces; 0 for none.
     pub predecessor: u8,
-    /// An abandoned successor, from which it has taken the record back; 0 for none.
-    pub outdone: u8,
+    /// The other clusters that it has replaced, as bits, such as an abandoned successor from which it has taken the record back.
+    pub earlier: u16,
     /// The cluster that an administrator has abandoned; 0 for none.
     pub abandoned: u8,
     /// Whether the cluster has begun, so that its predecessor cannot withdraw the claim.
@@ -100,15 +113,19 @@ pub struct World {
     /// The seat that is partitioned from all others, if any.
     pub cut: Option<u8>,
     /// The founder of each cluster.
-    pub founders: [u8; 6],
+    pub founders: [u8; CLUSTERS as usize],
     /// The highest number of a cluster so far.
     pub clusters: u8,
     /// The number of volumes so far.
     pub volumes: u8,
     /// The clusters that ever served, as bits.
-    pub served: u8,
+    pub served: u16,
     /// The remaining budget of faults and of requests.
     pub left: (u8, u8),
+    /// Whether the faults include the loss of the record, and volumes of the unrelated cluster.
+    pub mixes: bool,
+    /// Whether, among such faults, there has been a partition, or a seat has started without the API server.
+    pub was_blind: bool,
     /// The deliberate bug, if any.
     pub bug: Option<Bug>,
 }
@@ -136,13 +153,26 @@ impl World {
                 ..Record::default()
             },
             cut: None,
-            founders: [0; 6],
+            founders: [0; CLUSTERS as usize],
             clusters: OLD,
             volumes: 3,
-            served: 1 << OLD,
+            served: 1 << OLD | 1 << UNRELATED,
+            mixes: false,
+            was_blind: false,
             left: (faults, orders),
             bug: None,
         }
+    }
+
+    /// A new installation over volumes with these clusters' data, or empty ones. No etcd runs yet, and the record is unclaimed.
+    #[must_use]
+    pub fn reinstalled(data: [u8; SEATS], faults: u8, orders: u8) -> Self {
+        let mut world = Self::serving(faults, orders);
+        for (seat, data) in world.seats.iter_mut().zip(data) {
+            (seat.volume.data, seat.running) = (data, false);
+        }
+        (world.record, world.mixes) = (Record::default(), true);
+        world
     }
 
     /// True if two seats reach each other.
@@ -157,7 +187,7 @@ impl World {
             let it = &self.seats[*other];
             it.up && it.running && it.volume.data == cluster && self.reach(seat, *other)
         };
-        let others = if cluster == OLD { 1 } else { 0 };
+        let others = usize::from([OLD, UNRELATED].contains(&cluster));
         let mut together = (0..SEATS).filter(runs).filter(|_| cluster > 0);
         let leader = together.next()?;
         (together.count() >= others).then_some(leader)
@@ -169,11 +199,34 @@ impl World {
         self.leader(seat, cluster).is_some()
     }
 
+    /// Whether two clusters serve in seats that reach each other.
+    fn is_split(&self) -> bool {
+        let serving = |seat: usize| {
+            let it = &self.seats[seat];
+            (it.up && it.running && self.serves(seat, it.volume.data)).then_some(it.volume.data)
+        };
+        let differ = |one, other| {
+            serving(one)
+                .zip(serving(other))
+                .is_some_and(|(one, other)| one != other)
+        };
+        (0..SEATS).any(|one| (0..one).any(|other| self.reach(one, other) && differ(one, other)))
+    }
+
     /// Clears the agent's memory: its pending action and the outage's name.
     fn forget(&mut self, seat: usize) {
+        self.end_outage(seat);
         let seat = &mut self.seats[seat];
         (seat.plan, seat.ended) = (None, false);
-        seat.outage = (seat.outage + 1) % 3;
+        (seat.rival, seat.announced) = (None, false);
+    }
+
+    /// Gives the seat's next outage another name. That matters only if a request has the present one.
+    fn end_outage(&mut self, seat: usize) {
+        let outage = &mut self.seats[seat].outage;
+        if self.record.recover == Some((seat as u8, *outage)) {
+            *outage ^= 1;
+        }
     }
 
     fn faults(&self) -> Vec<Self> {
@@ -209,120 +262,25 @@ impl World {
                 restart(world);
                 world.seats[seat].up = false;
             });
-            fault(&|world| {
+            let replace_volume = |world: &mut Self, data| {
                 restart(world);
                 world.seats[seat].volume = SeatVolume {
                     name: world.volumes,
+                    data,
                     ..SeatVolume::default()
                 };
                 world.volumes += 1;
-            });
-            fault(&|world| world.cut = Some(seat as u8));
+            };
+            fault(&|world| replace_volume(world, 0));
+            fault(&|world| (world.cut, world.was_blind) = (Some(seat as u8), self.mixes));
+            if self.mixes && self.record.formed {
+                fault(&|world| replace_volume(world, UNRELATED));
+            }
+        }
+        if self.mixes && self.record.formed {
+            fault(&|world| world.record = Record::default());
         }
         next
-    }
-
-    /// Whether the record names a successor whose data no volume has or will have.
-    fn is_lost(&self, record: Record) -> bool {
-        let has = |seat: &RecoveringSeat| [seat.volume.data, seat.volume.claim].contains(&record.cluster);
-        record.predecessor > 0 && !self.seats.iter().any(has)
-    }
-
-    /// Whether the predecessor has regained its quorum before the successor is recorded as formed.
-    fn is_back(&self) -> bool {
-        let before = self.record.predecessor;
-        let serves = |seat: usize| self.seats[seat].up && self.serves(seat, before);
-        !self.record.formed && before > 0 && (0..SEATS).any(serves)
-    }
-
-    /// Whether a successor was abandoned for its predecessor, which has since lost its quorum permanently, while the
-    /// successor's volume still has the data. The administrator then reverts the abandonment.
-    fn is_worth_resuming(&self) -> bool {
-        let Record {
-            cluster,
-            abandoned,
-            predecessor,
-            ..
-        } = self.record;
-        let has_data = |seat: &RecoveringSeat| [seat.volume.data, seat.volume.kept].contains(&cluster);
-        let old_members = self.seats.iter().filter(|seat| seat.volume.data == predecessor).count();
-        abandoned == cluster && predecessor > 0 && old_members < 2 && self.seats.iter().any(has_data)
-    }
-
-    /// The state after the patch that an empty seat suggests when a predecessor outlives the recorded cluster.
-    fn patched_as_advised(&self) -> Option<Self> {
-        let record = self.record;
-        let pairs = [
-            (record.outdone, record.predecessor),
-            (record.predecessor, record.outdone),
-        ];
-        let (cluster, outdone) = pairs.into_iter().find(|(cluster, _)| self.is_advised(*cluster))?;
-        let mut after = self.clone();
-        after.record = Record {
-            formed: true,
-            cluster,
-            founder: None,
-            predecessor: record.cluster,
-            outdone,
-            abandoned: 0,
-            ..record
-        };
-        Some(after)
-    }
-
-    /// Whether the core's message for some seat has a patch that writes `cluster` to the record.
-    fn is_advised(&self, cluster: u8) -> bool {
-        let runs = |seat: &RecoveringSeat| seat.running && seat.volume.data == cluster;
-        let waits = |seat: &usize| self.seats[*seat].up && self.seats[*seat].volume.data == 0;
-        let advises = |seat: usize| {
-            let why = decide(&self.observed(seat, true), &Memory::default(), NOW).why;
-            why.contains(&format!("\"clusterID\":\"{}\"", self.id(cluster)))
-        };
-        self.seats.iter().any(runs) && (0..SEATS).filter(waits).any(advises)
-    }
-
-    /// An administrator applies the patch that a seat suggests, or makes a request.
-    fn orders(&self) -> Vec<Self> {
-        let Some(left) = self.left.1.checked_sub(1) else {
-            return vec![];
-        };
-        let mut after = self.clone();
-        after.left.1 = left;
-        after
-            .patched_as_advised()
-            .into_iter()
-            .chain(self.recovery_orders(after))
-            .collect()
-    }
-
-    /// An administrator abandons a successor that has lost its volumes or is no longer needed, and requests a recovery from a
-    /// seat without a leader, if there is one.
-    fn recovery_orders(&self, mut after: Self) -> Vec<Self> {
-        if self.is_back() && self.record.abandoned != self.record.cluster {
-            after.record.abandoned = self.record.cluster;
-            return vec![after];
-        }
-        if self.is_worth_resuming() {
-            after.record.abandoned = 0;
-            return vec![after];
-        }
-        if self.is_lost(self.record) {
-            after.record.abandoned = self.record.cluster;
-        } else if !self.record.formed && self.record.abandoned != self.record.cluster {
-            // A successor that is in progress and not abandoned needs no further request.
-            return vec![];
-        }
-        let order = |seat: usize| {
-            let mut after = after.clone();
-            after.record.recover = Some((seat as u8, self.seats[seat].outage));
-            after
-        };
-        let orders: Vec<_> = (0..SEATS).filter(|seat| self.is_leaderless(*seat)).map(order).collect();
-        if orders.is_empty() && after.record != self.record {
-            vec![after]
-        } else {
-            orders
-        }
     }
 
     /// The state after a newly started etcd has had time to find a leader.
@@ -346,11 +304,11 @@ impl World {
             || self
                 .seats
                 .iter()
-                .all(|seat| seat.volume.data == 0 && seat.volume.kept != self.record.cluster)
+                .all(|seat| seat.volume.data == 0 && (seat.volume.kept == 0 || seat.volume.kept != self.record.cluster))
     }
 
-    /// Each seat takes as many steps as it can, and an administrator makes the request that they wait for.
-    fn one_round(self) -> Self {
+    /// Each seat takes as many steps as it can.
+    fn agents_round(self) -> Self {
         let mut world = self;
         for seat in 0..SEATS {
             world = world.settled(seat).unwrap_or(world);
@@ -361,20 +319,38 @@ impl World {
                 world = next;
             }
         }
-        if let Some(patched) = world.patched_as_advised() {
+        world
+    }
+
+    /// The seats take their steps, and an administrator makes the request that they wait for. `None` if only that would end a split.
+    fn one_round(self) -> Option<Self> {
+        let mut world = self.agents_round();
+        if world.is_split() {
+            world = world.agents_round();
+        }
+        (!world.is_split()).then(|| world.with_needed_order())
+    }
+
+    fn with_needed_order(self) -> Self {
+        let world = self;
+        // A choice stands for as long as a volume has that cluster's data.
+        let is_chosen = world.record.formed && world.seats.iter().any(|seat| seat.volume.data == world.record.cluster);
+        let keeps_choice = |patched: &Self| !is_chosen || patched.record.cluster == world.record.cluster;
+        if let Some(patched) = world.patched_as_advised().into_iter().find(keeps_choice) {
             return patched;
         }
         let served = (0..SEATS).any(|seat| world.serves(seat, world.seats[seat].volume.data));
         let lost = world.is_lost(world.record) && world.record.abandoned != world.record.cluster;
-        let waits = world
-            .record
-            .recover
-            .is_some_and(|(seat, outage)| world.seats[usize::from(seat)].outage == outage);
+        let waits = world.record.recover.is_some_and(|(seat, outage)| {
+            let it = &world.seats[usize::from(seat)];
+            it.outage == outage && (!is_chosen || it.volume.data == world.record.cluster)
+        });
         // A request is ignored until the lost successor is abandoned, which the manual says to do next.
         if !world.is_worth_resuming() && !lost && (served || waits) {
             return world;
         }
-        world.orders().into_iter().next().unwrap_or(world)
+        let requests = world.recovery_orders(world.clone());
+        requests.into_iter().next().unwrap_or(world)
     }
 }
 
@@ -404,7 +380,8 @@ impl SmallWorld for World {
                 return true;
             }
             passed.push(world.clone());
-            world = world.one_round();
+            let Some(next) = world.one_round() else { break };
+            world = next;
         }
         false
     }

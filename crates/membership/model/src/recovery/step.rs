@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::HashMap;
 
-use muster_membership::{Action, ArchiveReason, Memory, StartPlan, decide};
+use muster_membership::{Action, ArchiveReason, Memory, Phase, Reason, Rival, StartPlan, Time, Wait, decide};
 
 use super::view::token;
 use super::{Bug, OLD, Plan, Record, RecoveringSeat, SeatVolume, World};
@@ -13,7 +13,16 @@ use crate::time::NOW;
 
 thread_local! {
     /// The results of [`World::decided`], by the fingerprint of its arguments.
-    static DECIDED: RefCell<HashMap<u64, Option<Box<Action>>>> = RefCell::default();
+    static DECIDED: RefCell<HashMap<u64, Box<Outcome>>> = RefCell::default();
+}
+
+/// The part of a decision that matters here.
+#[derive(Debug, Clone)]
+struct Outcome {
+    /// The first action that this model has a step for.
+    action: Option<Action>,
+    announced: bool,
+    rival: Option<Rival>,
 }
 
 impl World {
@@ -26,8 +35,9 @@ impl World {
         }
         if let Some(plan) = &it.plan {
             let mut after = self.clone();
-            after.seats[seat].plan = None;
-            return vec![after.act(seat, plan).map(|()| after)];
+            (after.seats[seat].plan, after.seats[seat].announced) = (None, false);
+            let acted = after.act(seat, plan).and_then(|()| self.may_split(&after, plan));
+            return vec![acted.map(|()| after)];
         }
         if let Some(joined) = self.joined(seat) {
             return vec![Ok(joined)];
@@ -47,7 +57,7 @@ impl World {
         joins.then(|| {
             let mut after = self.clone();
             after.seats[seat].volume.data = record.cluster;
-            after.seats[seat].running = true;
+            (after.seats[seat].running, after.seats[seat].rival) = (true, None);
             after
         })
     }
@@ -60,25 +70,39 @@ impl World {
             left: (0, 0),
             ..*self
         };
-        let action = DECIDED.with_borrow_mut(|decided| {
-            let action = decided.entry(fingerprint(&(&seen, seat, api)));
-            action.or_insert_with(|| seen.decided(seat, api).map(Box::new)).clone()
-        })?;
+        let outcome = DECIDED.with_borrow_mut(|decided| {
+            let outcome = decided.entry(fingerprint(&(&seen, seat, api)));
+            Outcome::clone(outcome.or_insert_with(|| Box::new(seen.decided(seat, api))))
+        });
         let mut after = self.clone();
-        after.seats[seat].plan = Some(Plan {
-            action: *action,
+        after.was_blind |= self.mixes && !api && matches!(outcome.action, Some(Action::Start(_)));
+        let it = &mut after.seats[seat];
+        (it.announced, it.rival) = (outcome.announced, outcome.rival);
+        it.plan = outcome.action.map(|action| Plan {
+            action,
             record: self.record,
         });
-        Some(after)
+        (after != *self).then_some(after)
     }
 
-    /// The first action of the core's decision that this model has a step for.
-    fn decided(&self, seat: usize, api: bool) -> Option<Action> {
-        let memory = Memory {
-            ended_for_successor: self.seats[seat].ended,
+    /// The memory of a seat's agent.
+    pub(super) fn memory(&self, seat: usize) -> Memory {
+        let it = &self.seats[seat];
+        Memory {
+            ended_for_successor: it.ended,
+            rival: it.rival,
+            wait: it.announced.then_some(Wait {
+                phase: Phase::Waiting,
+                reason: Reason::Resuming,
+                step: None,
+                since: Time(NOW.0 - 1),
+            }),
             ..Memory::default()
-        };
-        let decision = decide(&self.observed(seat, api), &memory, NOW);
+        }
+    }
+
+    fn decided(&self, seat: usize, api: bool) -> Outcome {
+        let decision = decide(&self.observed(seat, api), &self.memory(seat), NOW);
         let concerns = |action: &&Action| {
             matches!(
                 action,
@@ -89,15 +113,21 @@ impl World {
                     | Action::EndForSuccessor
                     | Action::KeepDatabase
                     | Action::MarkFormed
+                    | Action::RepublishBirth { .. }
                     | Action::Archive(_)
                     | Action::Start(StartPlan::New { .. } | StartPlan::Resume)
             )
         };
         let archives_first = self.bug == Some(Bug::ArchivesFirst) && self.seats[seat].volume.data > 0;
-        Some(match decision.actions.iter().find(concerns)? {
+        let action = decision.actions.iter().find(concerns).map(|action| match action {
             Action::BeginRecovery if archives_first => Action::KeepDatabase,
             action => action.clone(),
-        })
+        });
+        Outcome {
+            announced: decision.reason == Some(Reason::Resuming) || matches!(action, Some(Action::Start(_))),
+            rival: decision.memory.rival,
+            action,
+        }
     }
 
     /// Takes an action. Writes to the record are compare-and-swap.
@@ -120,6 +150,7 @@ impl World {
                         cluster,
                         founder: Some((seat as u8, self.seats[seat].volume.name)),
                         predecessor: old,
+                        earlier: (read.predecessors() | 1 << read.cluster) & !(1 << old),
                         begun: false,
                         recover: None,
                         ..read
@@ -131,8 +162,9 @@ impl World {
             Action::EndForSuccessor => {
                 let claims = ![0, old].contains(&self.seats[seat].volume.claim);
                 self.seats[seat].volume.late_entries = claims && self.serves(seat, old);
-                (self.seats[seat].running, self.seats[seat].ended) = (false, true);
-                self.seats[seat].outage = (self.seats[seat].outage + 1) % 3;
+                let it = &mut self.seats[seat];
+                (it.running, it.ended) = (false, it.rival.is_none());
+                self.end_outage(seat);
             }
             Action::KeepDatabase if idle => self.keep_database(seat, read)?,
             Action::Archive(ArchiveReason::Superseded) if idle => {
@@ -157,16 +189,38 @@ impl World {
                 self.found(seat, token, *from_snapshot)?
             }
             Action::MarkFormed if unchanged => self.record.formed = true,
+            Action::RepublishBirth { .. } if unchanged => (self.record.formed, self.record.cluster) = (true, old),
             _ => {}
         }
         Ok(())
     }
 
+    /// Invariant 1: no step makes two clusters serve, unless a seat could not see the other, or the record has changed since its decision.
+    /// A recovery may also begin just as the old quorum returns.
+    fn may_split(&self, after: &Self, plan: &Plan) -> Result<(), Broken> {
+        let is_recovery = !self.record.formed && self.record.predecessor > 0;
+        let are_related = self.seats.iter().all(|seat| {
+            let related = self.record.predecessors() | 1 << self.record.cluster | 1;
+            related >> seat.volume.data & 1 == 1
+        });
+        let is_excused = !self.mixes || self.was_blind || plan.record != self.record || (is_recovery && are_related);
+        ensure(
+            is_excused || self.is_split() || !after.is_split(),
+            "two clusters serve together",
+        )
+    }
+
+    /// Whether an agent has taken back the claim for `successor`. An administrator may abandon it, or choose another cluster.
+    fn was_withdrawn(&self, successor: u8) -> bool {
+        let is_replaced = self.mixes && self.record.predecessors() >> successor & 1 == 1;
+        ![self.record.cluster, self.record.abandoned].contains(&successor) && !is_replaced
+    }
+
     /// Invariant 3: a quorum that has returned may need this member.
     fn keep_database(&mut self, seat: usize, read: Record) -> Result<(), Broken> {
+        let stands = !self.was_withdrawn(read.cluster);
         let volume = &mut self.seats[seat].volume;
         ensure(volume.data > 0, "there is no data to keep")?;
-        let stands = [self.record.cluster, self.record.abandoned].contains(&read.cluster);
         ensure(stands, "data is archived for a recovery that was canceled")?;
         ensure(!volume.late_entries, "a member is taken from its quorum")?;
         (volume.kept, volume.data) = (read.cluster, 0);
@@ -199,7 +253,7 @@ impl World {
                 cluster: read.predecessor,
                 founder: None,
                 predecessor: 0,
-                outdone: if given_up { read.cluster } else { read.outdone },
+                earlier: read.earlier | u16::from(given_up) << read.cluster,
                 begun: false,
                 ..read
             };
@@ -220,9 +274,11 @@ impl World {
             .seats
             .iter()
             .filter(|other| other.volume.data > OLD && other.volume.data != kept);
-        ensure(others.count() == 0, "two clusters go on from the old one")?;
-        let withdrawn = self.record.cluster != kept && self.record.abandoned != kept;
-        ensure(!withdrawn, "a successor begins after its claim was taken back")?;
+        ensure(self.mixes || others.count() == 0, "two clusters go on from the old one")?;
+        ensure(
+            !self.was_withdrawn(kept),
+            "a successor begins after its claim was taken back",
+        )?;
         self.served |= 1 << kept;
         let it = &mut self.seats[seat];
         (it.volume.data, it.running) = (kept, true);

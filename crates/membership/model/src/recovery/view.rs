@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use muster_membership::{
     AgentReport, Birth, BirthPhase, ClusterId, Disk, Endpoint, EtcdStatus, Identity, Launcher, Me, Member, MemberId,
-    MemberList, Observed, Peer, Reading, Rollback, Seat, Stop, Time, Unread, Wanted, Workload, founding_cluster_id,
+    MemberList, Observed, Peer, Reading, Rollback, Seat, Service, Stop, Time, Unread, Wanted, Workload,
+    founding_cluster_id,
 };
 
-use super::{Bug, OLD, Record, SEATS, World};
+use super::{Bug, CLUSTERS, OLD, Record, SEATS, UNRELATED, World};
 use crate::time::NOW;
 
 pub(crate) fn url(seat: usize) -> String {
@@ -47,7 +48,7 @@ impl World {
     /// has.
     fn list(&self, seat: usize) -> Reading<MemberList> {
         let own = self.seats[seat].volume.data;
-        let mut clusters = [own].into_iter().chain((OLD..=self.clusters).rev());
+        let mut clusters = [own].into_iter().chain((OLD..CLUSTERS).rev());
         let Some(cluster) = clusters.find(|cluster| self.serves(seat, *cluster)) else {
             return silent();
         };
@@ -60,7 +61,7 @@ impl World {
             };
             (self::member(cluster, other), member)
         };
-        let has = |other: &usize| cluster == OLD || self.seats[*other].volume.data == cluster;
+        let has = |other: &usize| [OLD, UNRELATED].contains(&cluster) || self.seats[*other].volume.data == cluster;
         Reading::saw(
             NOW,
             MemberList {
@@ -76,10 +77,12 @@ impl World {
         Birth {
             phase: if record.formed {
                 BirthPhase::Formed
+            } else if record.cluster == 0 {
+                BirthPhase::Unclaimed
             } else {
                 BirthPhase::Claimed
             },
-            no_older_volumes: true,
+            no_older_volumes: !self.mixes,
             founder: record
                 .founder
                 .map(|(seat, volume)| (token(record.cluster), Seat(seat.into()), Some(format!("v{volume}")))),
@@ -88,8 +91,9 @@ impl World {
             of_here: true,
             snapshot: (record.predecessor > 0).then(|| "a seat".to_owned()),
             recover: record.recover.map(|(seat, outage)| format!("{seat}-{outage}")),
-            predecessors: [record.outdone, record.predecessor]
-                .into_iter()
+            predecessors: (OLD..CLUSTERS)
+                .filter(|cluster| record.earlier >> cluster & 1 == 1)
+                .chain([record.predecessor])
                 .filter_map(id)
                 .collect(),
             joins: vec![],
@@ -131,7 +135,7 @@ impl World {
         o.workload = read(api, Workload::Wants(Wanted(SEATS as u32)));
         o.hint = Some(Workload::Wants(Wanted(SEATS as u32)));
         o.birth = read(api, Some(self.birth(self.record)));
-        o.status_cluster = read(api, Some(self.id(self.record.cluster)));
+        o.status_cluster = read(api, self.birth(self.record).cluster);
         o.endpoint = read(api, Endpoint::Published);
         o.peers = read(api, self.peers(seat));
         o.list = self.list(seat);
@@ -148,6 +152,17 @@ impl World {
         o
     }
 
+    fn service(&self, seat: usize) -> Service {
+        let it = &self.seats[seat];
+        if it.running && self.serves(seat, it.volume.data) {
+            Service::Serving
+        } else if it.announced && self.bug != Some(Bug::HidesItsStart) {
+            Service::Starting
+        } else {
+            Service::Stopped
+        }
+    }
+
     fn peers(&self, seat: usize) -> BTreeMap<Seat, Peer> {
         let others = (0..SEATS).filter(|other| *other != seat && self.seats[*other].up);
         let peer = |other: usize| {
@@ -162,6 +177,9 @@ impl World {
                 offers_own_data: false,
                 busy: false,
                 has_data: volume.data > 0 || claims,
+                cluster: (volume.data > 0 && self.bug != Some(Bug::HidesItsCluster)).then(|| self.id(volume.data)),
+                service: self.service(other),
+                own_token_key: false,
                 snapshot_bytes: 0,
                 join_attempts: 0,
                 cut_off: false,

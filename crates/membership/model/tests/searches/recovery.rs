@@ -1,7 +1,7 @@
 //! Every interleaving of actions, faults and requests in a recovery, within small bounds. `make model` has wider ones.
 
 use muster_membership_model::exhaustive::search;
-use muster_membership_model::recovery::{Bug, OLD, Record, SeatVolume, World};
+use muster_membership_model::recovery::{Bug, OLD, Record, SeatVolume, UNRELATED, World};
 
 fn ends_in_one_cluster(faults: u8, orders: u8) {
     match search(World::serving(faults, orders)) {
@@ -102,9 +102,64 @@ fn an_abandoned_successor_that_outlives_the_old_cluster_is_continued() {
     world.record = Record {
         formed: true,
         cluster: OLD,
-        outdone: OLD + 1,
+        earlier: 1 << (OLD + 1),
         abandoned: OLD + 1,
         ..Record::default()
     };
     search(world).unwrap();
+}
+
+fn holds(world: World) {
+    let states = search(world).unwrap_or_else(|way| panic!("{way}"));
+    assert!(states > 100, "hardly anything happened: {states} states");
+}
+
+#[test]
+fn volumes_that_have_outlived_the_record_end_in_one_cluster() {
+    holds(World::reinstalled([0, 0, OLD], 1, 1));
+    holds(World::reinstalled([0, OLD, UNRELATED], 1, 1));
+    holds(World::reinstalled([OLD, OLD, UNRELATED], 1, 0));
+}
+
+#[test]
+fn a_lost_record_and_a_strangers_volume_end_in_one_cluster() {
+    holds(World {
+        mixes: true,
+        ..World::serving(2, 0)
+    });
+}
+
+/// A new installation was recovered from the stranger's volume in seat 2. Seat 0 has yet to get its own, which makes a quorum with seat 1.
+fn recovered_from_the_stranger(bug: Option<Bug>) -> World {
+    let successor = OLD + 1;
+    let mut world = World::reinstalled([OLD, OLD, successor], 1, 1);
+    (world.seats[0].up, world.seats[1].running, world.seats[2].running) = (false, true, true);
+    world.record = Record {
+        formed: true,
+        cluster: successor,
+        predecessor: UNRELATED,
+        ..Record::default()
+    };
+    (world.clusters, world.bug) = (successor, bug);
+    world.served |= 1 << successor;
+    world
+}
+
+#[test]
+fn a_quorum_that_returns_beside_a_recovered_stranger_waits_or_is_waited_for() {
+    holds(recovered_from_the_stranger(None));
+}
+
+#[test]
+fn two_clusters_serve_if_the_seats_hide_their_cluster_or_their_start() {
+    // The first split is also for good.
+    for (bug, broken) in [
+        (Bug::HidesItsCluster, "does not come back"),
+        (Bug::HidesItsStart, "two clusters serve together"),
+    ] {
+        let mut world = recovered_from_the_stranger(Some(bug));
+        world.left.1 = 0;
+        let way = search(world).unwrap_err();
+        assert!(way.ends_with(broken), "{bug:?}: {way}");
+    }
 }

@@ -18,7 +18,7 @@ pub use demand::{Order, Wanted, Workload};
 pub use difference::{Difference, Repair};
 pub use live::Live;
 pub use members::{Member, MemberList};
-pub use peer::{AgentReport, Peer};
+pub use peer::{AgentReport, Peer, Service};
 pub use reading::{Freshness, Reading, Unread};
 pub use rollback::{Preparation, Prepared, Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState};
 
@@ -351,6 +351,8 @@ pub struct Observed {
     pub retires: bool,
     /// The size in bytes of the largest database that the other seats' members last reported.
     pub database: u64,
+    /// Whether the local member leads, and has received nothing from a voter for some seconds. A hint.
+    pub misses_a_voter: bool,
     /// The local etcd's Status.
     pub local: Reading<EtcdStatus>,
     /// Since when the local etcd has run without a leader.
@@ -447,6 +449,7 @@ impl Observed {
             limit_gap: None,
             retires: false,
             database: 0,
+            misses_a_voter: false,
             local: Reading::default(),
             leaderless_since: None,
             outage: None,

@@ -1,12 +1,31 @@
 //! What an agent observes of another seat.
 
 use super::{EtcdStatus, Reading, Stop};
+use crate::types::ids::ClusterId;
+
+/// Whether a seat's etcd serves clients.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub enum Service {
+    /// It does not run, or has found no quorum.
+    #[default]
+    Stopped,
+    /// Its agent has announced the start, and the outcome is open.
+    Starting,
+    /// It has a leader.
+    Serving,
+}
 
 /// What another seat's agent reports about itself.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct AgentReport {
     /// Whether its volume holds data, or is bound to a member.
     pub has_data: bool,
+    /// The cluster of the data from which its etcd runs, or would resume.
+    pub cluster: Option<ClusterId>,
+    /// Whether its etcd serves clients.
+    pub service: Service,
+    /// Whether that cluster has its own key for login tokens. Only for messages.
+    pub own_token_key: bool,
     /// The size of its snapshot and WAL files, unless its etcd is known to be a voter. This shows the progress of a
     /// learner that is receiving a snapshot and responds to no requests.
     pub snapshot_bytes: u64,

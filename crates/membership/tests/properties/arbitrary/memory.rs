@@ -54,6 +54,7 @@ pub(crate) fn memory() -> impl Strategy<Value = Memory> {
             turn: c.turn(),
             draining_since: None,
             ended_to_leave: c.rarely(6),
+            rival: None,
             ended_for_successor: c.rarely(2),
             hook_since: c.rarely(3).then(|| c.since()),
             pruned: c.rarely(2),

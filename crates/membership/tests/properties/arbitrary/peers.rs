@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use muster_membership::{AgentReport, EtcdStatus, LEARNER_PLACES, MemberId, Peer, Reading, Seat};
+use muster_membership::{AgentReport, EtcdStatus, LEARNER_PLACES, MemberId, Peer, Reading, Seat, Service};
 
 use super::Choices;
 
@@ -28,6 +28,9 @@ impl Choices<'_> {
 
     pub(super) fn report(&mut self) -> AgentReport {
         AgentReport {
+            cluster: None,
+            service: Service::Stopped,
+            own_token_key: false,
             unverified: false,
             outvoted: false,
             offers_own_data: false,
