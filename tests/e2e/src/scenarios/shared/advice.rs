@@ -15,6 +15,15 @@ fn commands(message: &str) -> Vec<&str> {
 }
 
 impl Plugin<'_> {
+    /// Runs the first command of a text that changes something, which is the one that users paste. Returns that command.
+    pub(crate) async fn follow_first(&self, text: &str) -> Result<String> {
+        let only_reads = |command: &str| [" get ", " why ", " status "].iter().any(|verb| command.contains(verb));
+        let first = text.lines().flat_map(commands).find(|command| !only_reads(command));
+        let first = first.with_context(|| format!("no command is offered: {text}"))?;
+        self.follow(&format!("`{first}`"), "kubectl").await?;
+        Ok(first.to_owned())
+    }
+
     /// Runs each offered command that contains `word`, and confirms those of the plugin.
     pub(crate) async fn follow(&self, message: &str, word: &str) -> Result<()> {
         let mut commands = commands(message);

@@ -9,13 +9,16 @@ mod faulty_disks;
 mod foreign_volume;
 mod full_database;
 mod inconsistent_data;
+mod installation;
 mod long_defragmentation;
+mod lost_record;
 mod lost_volumes;
 mod other_data;
 mod pvc_retention;
 mod quota_and_defragmentation;
 mod repairs;
 mod returned_volumes;
+mod two_clusters;
 mod uneven_copies;
 mod uneven_values;
 mod volume_resize;
@@ -28,6 +31,8 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     pvc_retention::SCENARIOS,
     copied_volumes::SCENARIOS,
     returned_volumes::SCENARIOS,
+    lost_record::SCENARIOS,
+    two_clusters::SCENARIOS,
     uneven_copies::SCENARIOS,
     other_data::SCENARIOS,
     repairs::SCENARIOS,

@@ -2,16 +2,15 @@
 
 use anyhow::{Context as _, Result, ensure};
 use muster_api::Reason;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::process::Command;
 
+use super::installation::Installation;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
-use crate::helm::Helm;
 use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::plugin::Plugin;
-use crate::scenarios::shared::steps::delete;
 use crate::scenarios::shared::tls::set_tls;
 use crate::scenarios::shared::volumes::folder_of;
 use crate::wait::{holds, secs, until};
@@ -79,115 +78,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     )
     .within(720),
 ];
-
-/// A cluster of three, from the etcd chart or else from the operator.
-struct Installation<'a> {
-    cluster: Cluster<'a>,
-    helm: Option<Helm>,
-    plugin: Plugin<'a>,
-}
-
-impl<'a> Installation<'a> {
-    fn by_operator(cx: &'a Ctx) -> Result<Self> {
-        Ok(Self {
-            cluster: cx.cluster("demo"),
-            helm: None,
-            plugin: Plugin::new(cx)?,
-        })
-    }
-
-    async fn by_chart(cx: &'a Ctx) -> Result<Self> {
-        Ok(Self {
-            cluster: cx.cluster("etcd").without_tls().with_password("secret"),
-            helm: Some(Helm::new(cx, "etcd", "deploy/etcd-chart").await?),
-            plugin: Plugin::new(cx)?,
-        })
-    }
-
-    async fn install(&self) -> Result<()> {
-        let values = "auth.rbac.create=true,auth.rbac.rootPassword=secret,persistence.size=1Gi";
-        match &self.helm {
-            Some(helm) => helm.send("install", &["--set", values]).await,
-            None => self.cluster.apply(3).await,
-        }
-    }
-
-    /// Installs a new cluster and writes to it. Returns its members, and its PersistentVolumes by seat.
-    async fn create(&self) -> Result<(Settled, Vec<String>)> {
-        self.install().await?;
-        let settled = self.cluster.converged(3, secs(180)).await?;
-        self.cluster.put_data("before").await?;
-        Ok((settled, self.volumes().await?))
-    }
-
-    async fn volumes(&self) -> Result<Vec<String>> {
-        let line = "get pvc -o jsonpath={.items[*].spec.volumeName}";
-        let names = self.cluster.cx.kubectl.run_line(line).await?;
-        Ok(names.split_whitespace().map(str::to_owned).collect())
-    }
-
-    /// Removes the pods. The PVCs and the birth record stay.
-    async fn uninstall(&self) -> Result<()> {
-        let Some(helm) = &self.helm else {
-            return delete(&self.cluster).await;
-        };
-        helm.run("uninstall", &[]).await?;
-        until("the pods to go", secs(120), async || {
-            ensure!(self.cluster.pods().await?.is_empty(), "there are pods");
-            Ok(())
-        })
-        .await
-    }
-
-    /// Deletes these kinds of the cluster's objects.
-    async fn lose(&self, kinds: &str) -> Result<()> {
-        let line = format!("delete {kinds} --selector {}", self.cluster.selector());
-        self.cluster.cx.kubectl.run_line(&line).await.map(drop)
-    }
-
-    async fn patch_volume(&self, volume: &str, spec: Value) -> Result<()> {
-        let patch = json!({ "spec": spec }).to_string();
-        let kubectl = &self.cluster.cx.kubectl;
-        kubectl.run(&["patch", "pv", volume, "-p", &patch]).await.map(drop)
-    }
-
-    /// Reserves `volumes[order[N]]` for the next PVC of seat N, and deletes the present PVCs.
-    async fn bind(&self, volumes: &[String], order: [usize; 3]) -> Result<()> {
-        self.cluster.cx.step(format!("the seats get the volumes of {order:?}"));
-        for (seat, owner) in (0..).zip(order) {
-            let claim = json!({ "name": format!("data-{}", self.cluster.seat(seat)), "uid": null });
-            self.patch_volume(&volumes[owner], json!({ "claimRef": claim })).await?;
-        }
-        self.lose("pvc").await
-    }
-
-    /// What `doctor` prints, once it finds a problem with these words.
-    async fn doctor_says(&self, words: &str, seconds: u64) -> Result<String> {
-        until(&format!("doctor to say {words:?}"), secs(seconds), async || {
-            let output = self.plugin.run(&format!("doctor {}", self.cluster.name())).await?;
-            let said = String::from_utf8_lossy(&output.stdout).into_owned();
-            ensure!(output.status.code() == Some(4) && said.contains(words), "{output:?}");
-            Ok(said)
-        })
-        .await
-    }
-
-    async fn is_healthy(&self) -> Result<()> {
-        let doctor = format!("doctor {}", self.cluster.name());
-        until("doctor to find nothing", secs(60), async || {
-            let output = self.plugin.run(&doctor).await?;
-            ensure!(matches!(output.status.code(), Some(0 | 3)), "{output:?}");
-            Ok(())
-        })
-        .await
-    }
-
-    async fn own_token_key(&self, seat: u32) -> Result<Value> {
-        let folder = folder_of(self.cluster.cx, &format!("data-{}", self.cluster.seat(seat))).await?;
-        let mut identity: Value = serde_json::from_slice(&tokio::fs::read(format!("{folder}/identity.json")).await?)?;
-        Ok(identity["ownTokenKey"].take())
-    }
-}
 
 async fn retained(cx: &Ctx) -> Result<()> {
     return_after_empty_start(&Installation::by_operator(cx)?).await
