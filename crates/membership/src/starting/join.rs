@@ -296,6 +296,10 @@ fn every_volume_is_empty(observed: &Observed, wanted: Wanted, now: Time) -> bool
     let Some(peers) = observed.peers.fresh(now) else {
         return false;
     };
+    // A founder reports its data before it writes its claim, so older reports say nothing about the record's cluster.
+    if observed.peers.read_at() < observed.birth.read_at() {
+        return false;
+    }
     let empty = |seat| {
         peers
             .get(&seat)

@@ -28,6 +28,7 @@
 //! unchanged: for 6s                                             the local etcd's members and leader have not changed
 //! name: published | unpublished
 //! pods: unknown                                                 the EndpointSlices; see `pod`
+//! pods read: earlier | together                                 than everything else
 //! pod 0: gone | a0@c1 leads | a0@c1 leader a2, learner, applied 5, ending, agent empty, agent data 7
 //! volume: …, revision 5 / pod 0: foreign 5                      the last revision in foreign data, here and at a peer
 //! pod 0: foreign 5, its own                                     it offers its own data for an adoption
@@ -84,6 +85,8 @@ pub(crate) struct Scene {
     o: Observed,
     /// The time at which everything was read.
     read_at: Time,
+    /// How many milliseconds earlier the pods were read.
+    pods_age: u64,
     pub(crate) now: Time,
     pub(crate) memory: Memory,
 }
@@ -95,6 +98,7 @@ impl Scene {
         Self {
             o: unknown(0),
             read_at: START,
+            pods_age: 0,
             now: START,
             memory: Memory::default(),
         }
@@ -117,7 +121,7 @@ impl Scene {
                 stamp(&mut peer.agent, at);
             }
         }
-        stamp(&mut o.peers, at);
+        stamp(&mut o.peers, Time(at.0 - self.pods_age));
         o.elsewhere.values_mut().for_each(|etcd| stamp(etcd, at));
         o
     }
@@ -167,6 +171,7 @@ impl Scene {
             "status" => o.status_cluster = reading(value, status_cluster)?,
             "name" => o.endpoint = reading(value, endpoint)?,
             "pods" => o.peers = reading(value, |_| Ok(BTreeMap::new()))?,
+            "pods read" => self.pods_age = u64::from(value == "earlier"),
             "database" => o.database = number(value)?,
             "own" => match value {
                 "silent" => o.local = no_answer(),

@@ -116,6 +116,11 @@ impl<T> Reading<T> {
         }
     }
 
+    /// When the last successful read began.
+    pub(crate) fn read_at(&self) -> Option<Time> {
+        self.seen.as_ref().map(|(at, _)| *at)
+    }
+
     /// Whether the value must be read before anything is concluded from it.
     pub(crate) fn is_stale(&self, now: Time) -> bool {
         matches!(self.check(now), Freshness::Stale)
