@@ -246,6 +246,8 @@ async fn cut_off(cluster: &Cluster<'_>) -> Result<(Settled, String)> {
 async fn by_force(cx: &Ctx) -> Result<()> {
     let (plugin, cluster) = (Plugin::new(cx)?, cx.cluster("demo"));
     let (before, cut) = cut_off(&cluster).await?;
+    // A follower's agent reads the birth record 30 s after the last member has joined, and would withdraw a claim that it found.
+    tokio::time::sleep(secs(35)).await;
     outage(&cluster, 2).await?;
     let refused = plugin.run("recover demo --from 2 --yes").await?;
     let said = String::from_utf8_lossy(&refused.stderr);
@@ -278,8 +280,7 @@ async fn given_up(cx: &Ctx) -> Result<()> {
     })
     .await?;
     cx.fault(&format!("heal {cut}")).await?;
-    // Members that have a leader read the birth record only every five minutes.
-    let after = cluster.converged(3, secs(480)).await?;
+    let after = cluster.converged(3, secs(120)).await?;
     ensure!(after.cluster_id != before.cluster_id, "the old majority is back");
     cluster.check_data("before").await?;
     cluster.reported(&after).await
