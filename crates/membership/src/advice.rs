@@ -35,7 +35,7 @@ pub(crate) fn start_over(me: &Me, cluster: ClusterId, restore: Option<&str>) -> 
 /// The choices for a volume of `cluster` that keeps the snapshot `restore` from being restored.
 pub(crate) fn restore_or_recover(me: &Me, cluster: ClusterId, restore: &str) -> String {
     format!(
-        "restore from {restore} as requested, which sets this volume's data of cluster {cluster} aside: `{}`; or give that restore \
+        "restore from {restore} as requested, which sets this volume's data of cluster {cluster} aside, with any later writes: `{}`; or give that restore \
          up, and {}",
         abandon(me, cluster),
         recover(me)

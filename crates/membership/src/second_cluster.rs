@@ -58,6 +58,18 @@ pub(crate) fn while_running(observed: &Observed, memory: &mut Memory, now: Time)
     Some(Draft::act(Phase::Waiting, Reason::WrongCluster, why, [Action::EndForSuccessor]).reading(NEEDS))
 }
 
+/// The reads with which a running member finds another cluster, and then an administrator's choice. `misses_a_seat` says whether to look.
+pub(crate) fn needs(observed: &Observed, misses_a_seat: bool, now: Time) -> Vec<Need> {
+    let own = observed.disk.wal.map(|wal| wal.cluster);
+    if own.is_some_and(|own| !rivals(observed, own, now).is_empty()) {
+        NEEDS.to_vec()
+    } else if misses_a_seat && observed.peers.is_stale(now) {
+        vec![Need::Peers]
+    } else {
+        Vec::new()
+    }
+}
+
 /// Returns `Ok` if etcd may start from the data of `own`.
 pub(crate) fn may_resume(observed: &Observed, own: ClusterId, memory: &mut Memory, now: Time) -> Result<(), Draft> {
     let all = [Need::Birth, Need::Peers, Need::List(Some(own))];
@@ -155,8 +167,7 @@ fn rivals(observed: &Observed, own: ClusterId, now: Time) -> Vec<(Rival, Service
 
 /// Whether the birth record must be read, because it may predate a recovery or a choice that the other seats already show.
 fn is_record_outdated(observed: &Observed, now: Time) -> bool {
-    let read_at = observed.birth.seen.as_ref().map(|(at, _)| *at);
-    let is_older = read_at < observed.peers.seen.as_ref().map(|(at, _)| *at);
+    let is_older = observed.birth.read_at() < observed.peers.read_at();
     observed.birth.is_stale(now) || (is_older && observed.birth.fresh(now).is_some())
 }
 
@@ -183,15 +194,20 @@ fn still_prevails(observed: &Observed, rival: Rival, own: ClusterId, now: Time) 
 
 /// Waits for an administrator's choice or, if that is made, for the chosen cluster to serve.
 fn give_way(observed: &Observed, own: ClusterId, rival: Rival, memory: &Memory, now: Time) -> Draft {
-    let (conflict, choices) = (conflict(own, rival), choices(observed, own, rival));
+    let conflict = conflict(own, rival);
     if !replaces(observed, rival.cluster, own) {
-        let why = format!("{conflict}: etcd stays stopped, and keeps its data{choices}");
+        let choices = choices(observed, own, rival);
+        let why = format!("{conflict}, which served first: etcd stays stopped, and keeps its data{choices}");
         return Draft::wait(Phase::Refused, Reason::WrongCluster, why, REST_INTERVAL);
     }
     let mut why = format!("{conflict}, which has replaced it: this seat joins once that serves");
     if has_lasted(memory, now) {
         let recover = advice::recover_command(&observed.me);
-        why += &format!("; if it has lost its quorum, recover it: `{recover}`{choices}");
+        why += &format!("; if it has lost its quorum, recover it: `{recover}`");
+        if let Some(birth) = observed.known_record() {
+            let back = advice::continue_with(&observed.me, own, rival.cluster, birth, observed.disk.own_token_key);
+            why += &format!("; only to go back and give that cluster up, {back}");
+        }
     }
     Draft::wait(Phase::Waiting, Reason::WrongCluster, why, ASK_INTERVAL)
 }
@@ -209,8 +225,7 @@ fn take_turn(
     let first = active.max_by_key(|(rival, _)| precedence(rival.cluster, rival.seat));
     let Some((rival, _)) = first else {
         let announcement = memory.wait.filter(|wait| wait.reason == Reason::Resuming);
-        let read_at = observed.peers.seen.as_ref().map(|(at, _)| *at);
-        if rivals.is_empty() || announcement.is_some_and(|wait| read_at > Some(wait.since)) {
+        if rivals.is_empty() || announcement.is_some_and(|wait| observed.peers.read_at() > Some(wait.since)) {
             return Ok(());
         }
         let why = "another seat has data of another cluster: checking that it does not start too";
@@ -223,7 +238,12 @@ fn take_turn(
         Reason::Resuming
     };
     let mut why = format!("{}: waiting while that cluster starts or stops", conflict(own, *rival));
-    if has_lasted(memory, now) {
+    if replaces(observed, own, rival.cluster) {
+        why = format!(
+            "cluster {own} was chosen: waiting for {} to stop cluster {}",
+            rival.seat, rival.cluster
+        );
+    } else if has_lasted(memory, now) {
         why += &choices(observed, own, *rival);
     }
     Err(Draft::wait(Phase::Waiting, reason, why, ASK_INTERVAL))
@@ -243,7 +263,7 @@ fn conflict(own: ClusterId, rival: Rival) -> String {
     )
 }
 
-/// The command for each choice that the birth record does not show yet. The first keeps things as they are.
+/// The command for each choice. The first keeps things as they are.
 fn choices(observed: &Observed, own: ClusterId, rival: Rival) -> String {
     let Some(birth) = observed.known_record() else {
         return String::new();
@@ -252,18 +272,15 @@ fn choices(observed: &Observed, own: ClusterId, rival: Rival) -> String {
         (rival.cluster, own, rival.own_token_key),
         (own, rival.cluster, observed.disk.own_token_key),
     ];
-    let open = sides.into_iter().filter(|(chosen, other, _)| {
+    let open = sides.into_iter().filter(|(chosen, ..)| {
         let has_yet_to_form = birth.cluster == Some(*chosen) && birth.phase != BirthPhase::Formed;
-        !has_yet_to_form && !replaces(observed, *chosen, *other)
+        !has_yet_to_form
     });
     let commands: Vec<String> = open
         .map(|(chosen, other, own_token_key)| advice::continue_with(&observed.me, chosen, other, birth, own_token_key))
         .collect();
-    if commands.is_empty() {
-        return String::new();
-    }
     format!(
-        "; the cluster that you do not choose sets its data aside; {}",
+        "; the cluster that you do not choose stops, and sets its data aside; {}",
         commands.join("; or ")
     )
 }

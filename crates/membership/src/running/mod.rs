@@ -56,9 +56,8 @@ pub(crate) fn running(observed: &Observed, memory: &mut Memory, now: Time) -> Dr
     }
     draft.actions.extend(learner_restart::restart(observed, now));
     draft.needs.extend(recovery::needs(observed, now));
-    if pending_work::misses_a_seat(observed, now) && observed.peers.is_stale(now) {
-        draft.needs.insert(Need::Peers);
-    }
+    let misses_a_seat = pending_work::misses_a_seat(observed, now);
+    draft.needs.extend(second_cluster::needs(observed, misses_a_seat, now));
     let led = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
     let ends = draft.actions.contains(&Action::EndForSuccessor) && draft.reason != Some(Reason::WrongCluster);
     memory.ended_for_successor = !led && (memory.ended_for_successor || ends);

@@ -99,7 +99,7 @@ pub(super) fn most_complete<'a>(
     ensure!(
         clusters.len() <= 1,
         "cannot recover {name}: the volumes have data of {} different clusters, so their logs say nothing about which is newer. \
-         Nothing was changed. Find the ID of the cluster that you need, for example in your backups, and run {}",
+         Nothing was changed. Find the volume that you need, for example by the age of its PersistentVolume, and run {}",
         clusters.len(),
         kubectl.muster(&format!("recover {name} --from SEAT"))
     );

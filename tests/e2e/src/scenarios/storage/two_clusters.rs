@@ -17,6 +17,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-two-installations", "the same with the etcd chart", choice_in_chart).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "two-clusters", "after a recovery from the wrong volume, the other two return: the later cluster waits, and its command brings the data back", later_one_waits).within(600),
     scenario!(Hard, "chart-two-clusters", "the same with the etcd chart", later_one_waits_in_chart).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "two-clusters-other-choice", "the command for the waiting cluster stops the serving one at once", waiting_one_is_chosen).within(600),
     scenario!(Hard, "two-clusters-meet", "both clusters serve when they reach each other: only the recorded one continues, also after all pods restart", both_serve).within(600),
 ];
 
@@ -180,6 +181,29 @@ async fn return_later(installation: &Installation<'_>) -> Result<()> {
     })
     .await?;
     continue_with_present(installation, 2, &mixed).await
+}
+
+async fn waiting_one_is_chosen(cx: &Ctx) -> Result<()> {
+    let installation = Installation::by_operator(cx)?;
+    let Installation { cluster, plugin, .. } = &installation;
+    split(&installation).await?;
+    for container in ["agent", "etcd"] {
+        cx.fault(&format!("kill {} {container}", cluster.path(2))).await?;
+    }
+    let choices = reports(cluster, 2, "patch configmap").await?;
+    // By then no agent has another reason to read the birth record.
+    tokio::time::sleep(secs(45)).await;
+    let waiting = format!(r#""clusterID":"{}""#, cluster.birth().await?["clusterID"]);
+    plugin.follow(&choices, &waiting).await?;
+    until("the serving cluster to stop", secs(20), async || {
+        let pods = cluster.list_pods().await?;
+        ensure!(!pods[0].ready && !pods[1].ready, "{pods:?}");
+        Ok(())
+    })
+    .await?;
+    cluster.converged(3, secs(120)).await?;
+    installation.is_healthy().await?;
+    cluster.check_data("earlier").await
 }
 
 async fn both_serve(cx: &Ctx) -> Result<()> {
