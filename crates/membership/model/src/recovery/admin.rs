@@ -43,7 +43,9 @@ impl World {
         if self.seats.iter().all(|seat| recorded.contains(&seat.volume.data)) {
             return vec![];
         }
-        let advises = |seat: &usize| self.seats[*seat].up && (self.mixes || self.seats[*seat].volume.data == 0);
+        // An abandoned successor that has started all the same is a second cluster too.
+        let has_choices = self.mixes || self.record.abandoned == self.record.cluster;
+        let advises = |seat: &usize| self.seats[*seat].up && (has_choices || self.seats[*seat].volume.data == 0);
         let messages = Vec::from_iter((0..SEATS).filter(advises).map(|seat| self.lasting_message(seat)));
         let patches = messages
             .iter()
