@@ -39,16 +39,19 @@ const NEEDS: [Need; 2] = [Need::Birth, Need::Peers];
 
 /// Stops the local etcd if its cluster has to give way. `None` if it may continue.
 pub(crate) fn while_running(observed: &Observed, memory: &mut Memory, now: Time) -> Option<Draft> {
-    let own = observed.disk.wal.filter(|_| !observed.disk.foreign)?.cluster;
-    if observed.container_ends {
+    let own = observed.disk.wal?.cluster;
+    if observed.disk.foreign || observed.container_ends {
         return None;
     }
     let has_leader = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
     let keeps_serving = has_leader && is_recorded(observed, own);
     let mut rivals = rivals(observed, own, now).into_iter();
     let (rival, _) = rivals.find(|(rival, service)| {
-        replaces(observed, rival.cluster, own)
-            || (*service == Service::Serving && !keeps_serving && !replaces(observed, own, rival.cluster))
+        if keeps_serving {
+            replaces(observed, rival.cluster, own)
+        } else {
+            prevails(observed, *rival, *service, own)
+        }
     })?;
     if is_record_outdated(observed, now) {
         return Some(Draft::read(NEEDS));
@@ -83,12 +86,11 @@ pub(crate) fn may_resume(observed: &Observed, own: ClusterId, memory: &mut Memor
     if is_record_outdated(observed, now) {
         return Err(Draft::read(all));
     }
-    let prevails = |(rival, service): &&(Rival, Service)| {
-        replaces(observed, rival.cluster, own)
-            || (*service == Service::Serving && !replaces(observed, own, rival.cluster))
-    };
+    let prevailing = rivals
+        .iter()
+        .find(|(rival, service)| prevails(observed, *rival, *service, own));
     let remembered = memory.rival.filter(|rival| still_prevails(observed, *rival, own, now));
-    memory.rival = rivals.iter().find(prevails).map(|(rival, _)| *rival).or(remembered);
+    memory.rival = prevailing.map(|(rival, _)| *rival).or(remembered);
     let draft = match memory.rival {
         Some(rival) => give_way(observed, own, rival, memory, now),
         None => match take_turn(observed, own, &rivals, memory, now) {
@@ -102,7 +104,10 @@ pub(crate) fn may_resume(observed: &Observed, own: ClusterId, memory: &mut Memor
 /// Returns `Ok` unless another cluster has begun to serve since this seat claimed the birth record.
 pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result<(), Draft> {
     // A rollback has just stopped the cluster that had these seats, and its clients are waiting.
-    let Some(own) = birth.cluster.filter(|_| birth.begun_rollback().is_none()) else {
+    if birth.begun_rollback().is_some() {
+        return Ok(());
+    }
+    let Some(own) = birth.cluster else {
         return Ok(());
     };
     let predecessor = birth.predecessors.last().map(|cluster| Need::List(Some(*cluster)));
@@ -121,6 +126,11 @@ pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result
         advice::continue_with(&observed.me, rival.cluster, own, birth, rival.own_token_key)
     );
     Err(Draft::wait(Phase::Waiting, Reason::WrongCluster, why, REST_INTERVAL).reading(all))
+}
+
+/// Whether `own` gives way to the cluster of `rival`: that cluster replaces it, or serves and is not replaced by it.
+fn prevails(observed: &Observed, rival: Rival, service: Service, own: ClusterId) -> bool {
+    replaces(observed, rival.cluster, own) || (service == Service::Serving && !replaces(observed, own, rival.cluster))
 }
 
 /// Ends the wait for another cluster once etcd starts, as it does after this seat has joined that cluster.

@@ -21,7 +21,10 @@ pub(crate) fn awaited_restore(birth: &Birth) -> Option<&str> {
 /// The snapshot in favor of which an administrator has abandoned `cluster`.
 fn preferred_restore(observed: &Observed, cluster: ClusterId, now: Time) -> Option<&str> {
     let birth = observed.birth.fresh(now)?.as_ref()?;
-    awaited_restore(birth).filter(|_| birth.abandoned == Some(cluster))
+    if birth.abandoned != Some(cluster) {
+        return None;
+    }
+    awaited_restore(birth)
 }
 
 /// Stops an etcd without a leader whose cluster was abandoned for the restore.
