@@ -306,6 +306,9 @@ pub(crate) struct RestoreArguments {
     /// Upload URL of the first member's agent, for example `http://db-0.db-peer.NAMESPACE.svc:2386/snapshot`
     #[arg(long, value_name = "URL")]
     pub(crate) to: Url,
+    /// File with the root password, which that agent demands if the cluster has one and no TLS
+    #[arg(long, value_name = "FILE", env = "MUSTER_PASSWORD_FILE")]
+    pub(crate) password_file: Option<PathBuf>,
     /// Exit with 0 and restore nothing if the agent with this status URL reports that it is a voter
     #[arg(long, value_name = "URL")]
     pub(crate) unless_voter: Option<Url>,

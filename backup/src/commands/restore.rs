@@ -50,7 +50,7 @@ enum UploadError {
 /// The seat rejects the snapshot, or the snapshot cannot be read from the store.
 pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Result<BackupResult, BackupError> {
     let store = SnapshotStore::open(&arguments.store, patience)?;
-    let seat = FoundingSeat::new(&arguments.to, &arguments.certificates)?;
+    let seat = FoundingSeat::for_upload(arguments, None)?;
     if !arguments.users_from.is_empty() || arguments.pinned.own_listed {
         // Wait first, so that the users are current, and the list has its full time to arrive, however long the seat takes.
         wait_for(&seat, patience).await?;
@@ -99,7 +99,7 @@ pub(crate) async fn is_needed(arguments: &RestoreArguments, patience: Duration) 
         return Ok(true);
     };
     let agent = FoundingSeat::new(url, &arguments.certificates)?;
-    let seat = FoundingSeat::new(&arguments.to, &arguments.certificates)?;
+    let seat = FoundingSeat::for_upload(arguments, None)?;
     let is_voter = |text: &str| serde_json::from_str::<StatusReport>(text).is_ok_and(|it| it.phase == SeatPhase::Voter);
     let votes = async {
         while !get(&agent, patience).await.is_ok_and(|(_, text)| is_voter(&text)) {

@@ -125,9 +125,7 @@ async fn ask_agent(
     body: String,
     patience: Duration,
 ) -> Result<String, BackupError> {
-    let mut url = arguments.to.clone();
-    url.set_path(OWN_SNAPSHOTS_PATH);
-    let cause = match FoundingSeat::new(&url, &arguments.certificates)?
+    let cause = match FoundingSeat::for_upload(arguments, Some(OWN_SNAPSHOTS_PATH))?
         .request(method, body, patience)
         .await
     {

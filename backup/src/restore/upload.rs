@@ -1,15 +1,17 @@
 //! HTTP to the agent of a seat, over TLS if the cluster uses it.
 
 use std::fmt::Display;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use http_body_util::combinators::BoxBody;
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::Bytes;
-use hyper::header::HOST;
+use hyper::header::{AUTHORIZATION, HOST};
 use hyper::{Method, Request, StatusCode};
 use muster_api::protocol::snapshot_source::LONGEST_OWN_SNAPSHOTS;
+use muster_api::values::password::{basic_authorization, password_in};
 use muster_http::client::Connection;
 use muster_http::credentials::client_config;
 use rustls::pki_types::ServerName;
@@ -17,7 +19,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use url::Url;
 
-use crate::cli::CertificateArguments;
+use crate::cli::{CertificateArguments, RestoreArguments};
 use crate::error::BackupError;
 
 /// Timeout for connecting.
@@ -33,12 +35,13 @@ pub(crate) type Body = BoxBody<Bytes, Broken>;
 #[error("{0}")]
 pub(crate) struct Broken(pub(crate) String);
 
-/// A seat's URL, and the certificate for it.
+/// A seat's URL, and the credentials for it.
 pub(crate) struct FoundingSeat {
     host: String,
     port: u16,
     path: String,
     tls: Option<(TlsConnector, ServerName<'static>)>,
+    password_file: Option<PathBuf>,
 }
 
 /// A connection for one request.
@@ -46,6 +49,7 @@ pub(crate) struct SeatConnection {
     connection: Connection<Body>,
     host: String,
     path: String,
+    authorization: Option<String>,
 }
 
 fn broken(error: impl Display) -> Broken {
@@ -53,6 +57,17 @@ fn broken(error: impl Display) -> Broken {
 }
 
 impl FoundingSeat {
+    /// The upload port of the seat, at `path` or else at that of `--to`.
+    ///
+    /// # Errors
+    /// The URL or the certificate cannot be used.
+    pub(crate) fn for_upload(arguments: &RestoreArguments, path: Option<&str>) -> Result<Self, BackupError> {
+        let mut seat = Self::new(&arguments.to, &arguments.certificates)?;
+        seat.path = path.map_or(seat.path, str::to_owned);
+        seat.password_file.clone_from(&arguments.password_file);
+        Ok(seat)
+    }
+
     /// Reads the certificate for a seat.
     ///
     /// # Errors
@@ -77,6 +92,7 @@ impl FoundingSeat {
             port,
             path: url.path().to_owned(),
             tls,
+            password_file: None,
         })
     }
 
@@ -99,8 +115,11 @@ impl FoundingSeat {
     /// Connects to the seat.
     ///
     /// # Errors
-    /// Its name does not resolve, the connection is refused, or its certificate is not the cluster's.
+    /// Its name does not resolve, the connection is refused, its certificate is not the cluster's, or the password cannot be read.
     pub(crate) async fn connect(&self) -> Result<SeatConnection, Broken> {
+        // The Secret may be corrected while the Job waits.
+        let password = self.password_file.as_ref().map(std::fs::read_to_string).transpose();
+        let password = password.map_err(|error| Broken(format!("cannot read the root password: {error}")))?;
         let work = async {
             let stream = TcpStream::connect((self.host.as_str(), self.port))
                 .await
@@ -118,6 +137,7 @@ impl FoundingSeat {
             connection: connected.map_err(|_| broken("connection timed out"))??,
             host: format!("{}:{}", self.host, self.port),
             path: self.path.clone(),
+            authorization: password.map(|entry| basic_authorization(password_in(&entry))),
         })
     }
 }
@@ -137,6 +157,9 @@ impl SeatConnection {
             .method(method)
             .uri(&self.path)
             .header(HOST, &self.host);
+        if let Some(authorization) = &self.authorization {
+            request = request.header(AUTHORIZATION, authorization);
+        }
         for (name, value) in headers {
             request = request.header(*name, value);
         }

@@ -14,6 +14,7 @@ and the store as a url or as a claim with a subPath. A restore adds environment 
 {{- $meshLabels := include "muster-etcd.meshSettings" (list $root $root.Values.podLabels) | fromJson }}
 {{- $meshAnnotations := include "muster-etcd.meshSettings" (list $root $root.Values.podAnnotations) | fromJson }}
 {{- $secrets := dict }}
+{{- $variables := .variables | default dict | deepCopy }}
 {{- with $values.existingSecret }}
 {{- $_ := set $secrets "store" (tpl . $root) }}
 {{- $arguments = append $arguments "--settings=/etc/muster/store" }}
@@ -21,10 +22,11 @@ and the store as a url or as a claim with a subPath. A restore adds environment 
 {{- if ne $root.Values.tls.mode "Disabled" }}
 {{- $_ := set $secrets "certificates" (include "muster-etcd.secretName" (list $root "agent")) }}
 {{- $arguments = concat $arguments (list "--certificates=/etc/muster/certificates" (printf "--server-name=%s.$(POD_NAMESPACE).svc" $name)) }}
-{{- else if eq .command "save" }}
+{{- else }}
 {{- with include "muster-etcd.password" $root | fromJson }}
 {{- $_ := set $secrets "root" .name }}
-{{- $arguments = append $arguments (print "--password-file=/etc/muster/root/" .key) }}
+{{- $file := print "/etc/muster/root/" .key }}
+{{- if eq $.command "save" }}{{ $arguments = append $arguments (print "--password-file=" $file) }}{{ else }}{{ $_ := set $variables "MUSTER_PASSWORD_FILE" $file }}{{ end }}
 {{- end }}
 {{- end }}
 {{- if eq (toString $root.Values.logFormat) "json" }}{{ $arguments = append $arguments "--log-format=json" }}{{ end }}
@@ -49,7 +51,7 @@ spec:
       env:
         - {{ include "muster-etcd.namespaceVariable" $root }}
         - {name: MUSTER_PIN, value: {{ include "muster-etcd.pin" $root | default "none" | quote }}}
-        {{- range $variable, $value := .variables }}
+        {{- range $variable, $value := $variables }}
         {{- if $value }}
         - {name: {{ $variable }}, value: {{ quote $value }}}
         {{- end }}

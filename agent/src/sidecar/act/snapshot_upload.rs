@@ -2,8 +2,8 @@
 //! no credentials for the backup store.
 //!
 //! `GET` says whether a snapshot is expected, and `PUT` uploads it. The port is open only while the founder waits, or
-//! while a seat stages the snapshot for a rollback. With TLS it requires one of the cluster's certificates; without TLS, a
-//! client that reaches it could write to etcd anyway.
+//! while a seat stages the snapshot for a rollback. It demands what etcd's client port demands: with TLS one of the cluster's
+//! certificates, and otherwise root's password, if there is one.
 
 use std::io;
 use std::net::SocketAddr;
@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Bytes, Incoming};
+use hyper::header::AUTHORIZATION;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
@@ -22,9 +23,11 @@ use muster_api::protocol::names::SNAPSHOT_PORT;
 use muster_api::protocol::rollback::record as rollback;
 use muster_api::protocol::snapshot_source::{OWN_SNAPSHOTS_PATH, SOURCE_HEADER, SnapshotSource};
 use muster_api::values::flags::limits::QUOTA;
+use muster_api::values::password::basic_authorization;
 use muster_bolt::BoltError;
 use muster_bolt::snapshot_hash::{SnapshotDamage, SnapshotHash};
 use muster_membership::{Action, Decision};
+use ring::digest::{SHA256, digest};
 use tokio::fs::File;
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 use tokio::net::{TcpListener, TcpStream};
@@ -82,6 +85,28 @@ pub(crate) struct TargetEtcd {
     rollback: Option<String>,
 }
 
+impl TargetEtcd {
+    /// Checks that the sender of a request could log in to this etcd as root.
+    fn admit(&self, request: &Request<Incoming>, has_certificate: bool) -> Result<(), UploadError> {
+        let (Some(session), false) = (self.client.session(), has_certificate) else {
+            return Ok(());
+        };
+        let password = session.wanted();
+        if !LENGTHS.contains(&password.len()) {
+            return Err(UploadError::UnusablePassword);
+        }
+        let given = request.headers().get(AUTHORIZATION).ok_or(UploadError::WrongPassword)?;
+        // The time that it takes to compare digests reveals nothing about the password.
+        let given = digest(&SHA256, given.as_bytes());
+        let wanted = digest(&SHA256, basic_authorization(&password).as_bytes());
+        if given.as_ref() == wanted.as_ref() {
+            Ok(())
+        } else {
+            Err(UploadError::WrongPassword)
+        }
+    }
+}
+
 /// The snapshot that is expected, and whom to notify.
 #[derive(Debug)]
 struct ExpectedSnapshot {
@@ -111,6 +136,10 @@ enum UploadError {
     NoDatabase,
     #[error("the root password in the Secret must have 1 to 72 bytes of text")]
     UnusablePassword,
+    #[error(
+        "this port needs the root password, and the request has none or another than the agent's copy of the Secret"
+    )]
+    WrongPassword,
     #[error(transparent)]
     NoRoom(#[from] NoRoom),
     #[error("cannot write the snapshot to the volume: {0}")]
@@ -165,9 +194,18 @@ async fn serve_upload(stream: TcpStream, certificates: Certificates, expected: A
     let Ok(Ok(stream)) = timeout(BEGIN_TIMEOUT, certificates.accept(stream)).await else {
         return;
     };
+    let has_certificate = certificates.are_used();
     let service = service_fn(|request: Request<Incoming>| {
         let expected = expected.clone();
-        async move { Ok::<_, !>(answer(request, &expected).await) }
+        async move {
+            let (status, text) = match expected.etcd.admit(&request, has_certificate) {
+                Ok(()) => answer(request, &expected).await,
+                Err(error) => (code(&error), error.to_string()),
+            };
+            let mut response = Response::new(Full::<Bytes>::from(text + "\n"));
+            *response.status_mut() = status;
+            Ok::<_, !>(response)
+        }
     });
     let served = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -178,9 +216,9 @@ async fn serve_upload(stream: TcpStream, certificates: Certificates, expected: A
     }
 }
 
-async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Response<Full<Bytes>> {
+async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> (StatusCode, String) {
     let path = expected.etcd.rollback.as_deref().map(rollback::path);
-    let (status, text) = match *request.method() {
+    match *request.method() {
         _ if path.is_some_and(|path| path != request.uri().path()) => (
             StatusCode::NOT_FOUND,
             "this seat waits for the snapshot of another rollback".to_owned(),
@@ -202,16 +240,14 @@ async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Resp
             StatusCode::METHOD_NOT_ALLOWED,
             "only GET and PUT are allowed".to_owned(),
         ),
-    };
-    let mut response = Response::new(Full::from(text + "\n"));
-    *response.status_mut() = status;
-    response
+    }
 }
 
 fn code(error: &UploadError) -> StatusCode {
     match error {
         UploadError::Busy => StatusCode::CONFLICT,
         UploadError::UnusablePassword => StatusCode::SERVICE_UNAVAILABLE,
+        UploadError::WrongPassword => StatusCode::UNAUTHORIZED,
         UploadError::Gone => StatusCode::REQUEST_TIMEOUT,
         UploadError::Damaged(_) | UploadError::TooNew(_) | UploadError::OverQuota(_) | UploadError::NoDatabase => {
             StatusCode::BAD_REQUEST
