@@ -7,9 +7,10 @@
 use std::time::Duration;
 
 use etcd_client::{Client, ConnectOptions, Error, GetOptions, UserAddOptions};
+use muster_api::values::password::WRONG_PASSWORD;
 
 use super::auth_calls::AuthCalls;
-use super::session::{WRONG_PASSWORD, WithToken};
+use super::session::WithToken;
 use super::{Etcd, Failure, LIST_TIMEOUT, failure};
 
 /// The name of both the superuser and the role that grants full access.

@@ -10,13 +10,14 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use etcd_client::{BalancedChannelBuilder, Channel};
 use hyper::header::HeaderValue;
 use hyper::{Request, Uri};
+use muster_api::values::password::WRONG_PASSWORD;
 use tokio::sync::mpsc::Sender;
 use tokio::task::JoinHandle;
 use tonic::transport::Endpoint;
@@ -33,8 +34,6 @@ use crate::pod::root_password::{PREVIOUS, read_password};
 const LOGIN_BACKOFF: Duration = Duration::from_secs(5);
 /// The number of unanswered requests that make a token suspect. Logging in after each would further slow a busy member.
 const SUSPECT: u32 = 3;
-/// etcd's response to a wrong password.
-pub(super) const WRONG_PASSWORD: &str = "invalid user ID or password";
 
 /// Root's passwords, and the tokens by endpoint. It is not `Debug`, so that neither can be logged.
 pub(crate) struct Session {
@@ -42,6 +41,10 @@ pub(crate) struct Session {
     certificates: Certificates,
     /// The password that etcd accepted last. It is kept only in memory.
     accepted: Mutex<String>,
+    /// When that password became known.
+    accepted_at: Mutex<Instant>,
+    /// Whether etcd has rejected all known passwords, as it does after another agent has changed the password.
+    was_rejected: AtomicBool,
     tokens: Mutex<BTreeMap<String, Arc<Token>>>,
 }
 
@@ -71,6 +74,8 @@ impl Session {
             file,
             certificates,
             accepted: Mutex::default(),
+            accepted_at: Mutex::new(Instant::now()),
+            was_rejected: AtomicBool::default(),
             tokens: Mutex::default(),
         }
     }
@@ -91,7 +96,15 @@ impl Session {
 
     /// Remembers a password that etcd has accepted.
     pub(crate) fn accept(&self, password: &str) {
-        password.clone_into(&mut lock(&self.accepted));
+        if !self.has_accepted(password) {
+            password.clone_into(&mut lock(&self.accepted));
+            *lock(&self.accepted_at) = Instant::now();
+        }
+    }
+
+    /// Whether etcd has rejected all known passwords since the last call.
+    pub(crate) fn take_rejection(&self) -> bool {
+        self.was_rejected.swap(false, Ordering::Relaxed)
     }
 
     pub(crate) fn has_accepted(&self, password: &str) -> bool {
@@ -137,7 +150,11 @@ impl Session {
             let Ok(mut last) = token.last.try_lock() else {
                 return drop(token.last.lock().await);
             };
-            if last.is_some_and(|it| it.at > sent || (!it.succeeded && it.at.elapsed() < LOGIN_BACKOFF)) {
+            let accepted_at = *lock(&session.accepted_at);
+            let would_fail = |attempt: Attempt| {
+                !attempt.succeeded && attempt.at > accepted_at && attempt.at.elapsed() < LOGIN_BACKOFF
+            };
+            if last.is_some_and(|attempt| attempt.at > sent || would_fail(attempt)) {
                 return;
             }
             // Without a token, etcd falls back to the certificate.
@@ -185,6 +202,7 @@ impl Session {
                 }
             }
         }
+        self.was_rejected.store(true, Ordering::Relaxed);
         Ok(None)
     }
 }

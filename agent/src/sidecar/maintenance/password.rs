@@ -185,7 +185,13 @@ async fn run(
         };
         let state = Some((local.leads, ctx.etcd.session().map(Session::wanted)));
         let is_well = checks.failures == 0 && local.responds && checks.problem.is_none();
-        if state != checked || checked_at.elapsed() >= if is_well { CHECK_INTERVAL } else { RETRY } {
+        // Another agent may have changed the password, which this pod's copy of the Secret shows up to 2 min later.
+        let is_locked_out = ctx.etcd.session().is_some_and(Session::take_rejection) && checks.problem.is_none();
+        if is_locked_out {
+            next.expire().await;
+        }
+        let interval = if is_well { CHECK_INTERVAL } else { RETRY };
+        if state != checked || is_locked_out || checked_at.elapsed() >= interval {
             match settle(&ctx, &next, local.leads, state != checked || !is_well).await {
                 Ok(found) => checks.note_success(found),
                 Err(failure) => checks.note_failure(failure, circumstance(&ctx, local).await),

@@ -38,7 +38,9 @@ use muster_reasons::Reason;
 use crate::recovery::{self, etcdutl, outlived};
 use crate::starting::adoption;
 use crate::timing::{BUSY_INTERVAL, FRESHNESS, REST_INTERVAL, RETRY_INTERVAL, TIME_TO_END, TURN_INTERVAL};
-use crate::types::{Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Workload};
+use crate::types::{
+    Action, Attempts, Demand, Draft, EtcdStatus, Memory, Need, Observed, Phase, Time, Unread, Workload,
+};
 use crate::{other_data, second_cluster};
 
 /// Decides while etcd is running.
@@ -123,6 +125,11 @@ fn fallen_silent(observed: &Observed, last: &EtcdStatus, silence: Duration, memo
         )
     } else if observed.container_ends && !observed.hook_waits && silence < TIME_TO_END {
         (Reason::PodEnding, "waiting for etcd to finish its requests and exit")
+    } else if matches!(observed.local.failed, Some((_, Unread::Refused(_)))) {
+        (
+            Reason::EtcdNotAnswering,
+            "etcd is running, but rejects the agent's credentials, as it does for a moment after a change of the root password",
+        )
     } else {
         (
             Reason::EtcdNotAnswering,

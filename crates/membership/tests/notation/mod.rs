@@ -41,7 +41,7 @@
 //! pod 0: …, of 3.6                                              its etcd has several learner slots instead of one
 //! pod 0: …, goes back to 3.5                                    its cluster is being downgraded
 //! database: 1000000000                                          the size of the peers' largest database
-//! own: a1@c1 leads | a1@c1 leader a0, learner, applied 5 | silent | silent now
+//! own: a1@c1 leads | a1@c1 leader a0, learner, applied 5 | silent | silent now | refused now
 //! list: c1: 0 a0, 1 a1 learner, 2 a2 learner unstarted, other d9      fenced
 //! own list: …                                                   not fenced
 //! leaderless: for 6s                                            the local etcd has had no leader
@@ -175,6 +175,7 @@ impl Scene {
             "database" => o.database = number(value)?,
             "own" if value == "silent" => o.local = no_answer(),
             "own" if value == "silent now" => o.local.fail(self.now, Unread::Silent),
+            "own" if value == "refused now" => o.local.fail(self.now, Unread::Refused("invalid auth token".into())),
             "own" => o.local = reading(value, status)?,
             "listed at" => o.listed_at = (value != "unchanged").then(|| value.to_owned()),
             "list" => o.list = reading(value, list)?,
