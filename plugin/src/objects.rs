@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 
 use anyhow::{Result, anyhow, bail};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{Event, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::jiff::Timestamp;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::core::object::Object;
 use kube::{Api, ResourceExt};
@@ -356,6 +357,17 @@ pub(crate) fn state(pod: Option<&Pod>) -> &str {
             .and_then(|status| status.phase.as_deref())
             .unwrap_or(UNKNOWN),
     }
+}
+
+/// When an Event last occurred. Different Event APIs fill in different fields.
+pub(crate) fn last_seen(event: &Event) -> Option<Timestamp> {
+    let series = event
+        .series
+        .as_ref()
+        .and_then(|series| Some(series.last_observed_time.as_ref()?.0));
+    let single = event.event_time.as_ref().map(|time| time.0);
+    let times = [series, event.last_timestamp.as_ref().map(|time| time.0), single];
+    times.into_iter().flatten().max()
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 //!
 //! The spec follows from the StatefulSet. The status is what the agents would publish, and each is asked for its part.
 
+mod without_agent;
+
 use std::time::Duration;
 
 use anyhow::Result;
@@ -49,20 +51,16 @@ async fn of_release(kubernetes: &ApiAccess, set: &StatefulSet) -> Result<Cluster
     let parts = pods.values().map(async |pod| {
         let name = pod.name_any();
         let body = forward::get(kubernetes, &name, AGENT_PORT, CLUSTER_PATH, LONGEST, TIMEOUT).await;
-        let part = body.and_then(|body| Ok(serde_json::from_slice(&body)?));
-        let is_scheduled = pod.spec.as_ref().is_some_and(|spec| spec.node_name.is_some());
-        part.unwrap_or_else(|error| unanswered(name, is_scheduled, &error))
+        match body.and_then(|body| Ok(serde_json::from_slice(&body)?)) {
+            Ok(part) => part,
+            Err(error) => unanswered(name, without_agent::explain(kubernetes, pod, &error).await),
+        }
     });
     let ready = pods.values().filter(|pod| is_ready(pod)).count();
     Ok(assemble(set, ready.try_into()?, join_all(parts).await))
 }
 
-fn unanswered(name: String, is_scheduled: bool, error: &anyhow::Error) -> EtcdClusterStatus {
-    let why = if is_scheduled {
-        format!("its agent is not running, or is from a release that is not supported: {error:#}")
-    } else {
-        "the pod is not scheduled: see its Events".to_owned()
-    };
+fn unanswered(name: String, why: String) -> EtcdClusterStatus {
     EtcdClusterStatus {
         seats: vec![SeatStatus {
             name,
@@ -107,6 +105,7 @@ pub(crate) fn is_well(seat: &SeatStatus) -> bool {
         Reason::AuthenticationUnsettled,
         Reason::BirthRecordDamaged,
         Reason::CertificateUnusable,
+        Reason::VolumeFull,
     ];
     seat.quorum == Quorum::Ok
         && seat.alarms.is_empty()

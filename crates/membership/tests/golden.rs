@@ -94,8 +94,8 @@ fn every_reason_of_a_seat_is_in_a_scenario() {
         .filter_map(|line| line.strip_prefix("  reason "))
         // The tests of `sickness` have the stories with these.
         .chain([Reason::CannotServe, Reason::DiskStalled].map(Reason::name))
-        // The agent adds this one.
-        .chain([Reason::CertificateUnusable.name()])
+        // The agent adds these.
+        .chain([Reason::CertificateUnusable, Reason::VolumeFull].map(Reason::name))
         .collect();
     let of_seats = Reason::ALL
         .iter()

@@ -264,6 +264,7 @@ reasons! {
     UserSecretFailed: User, Neutral, "The user's Secret cannot be written, or has no usable certificate or password.";
     UserUnrestricted: User, Neutral, "The user's Secret is up to date, but authentication is not enabled, so the user can access all keys.";
     VersionMismatch: Condition OperatorEvent Seat, SeatFault, "A pod is running, or would join with, a different etcd version than the cluster's.";
+    VolumeFull: Seat Condition, SeatFault, "etcd has exited because its volume is full.";
     VolumeGrowthFailed: Condition OperatorEvent, Neutral, "A volume could not be expanded to spec.storage.size; the message gives the cause.";
     VolumeGrowthRefused: Condition OperatorEvent, Neutral, "Kubernetes rejected a volume expansion because the StorageClass or a quota does not allow it.";
     VolumeLockFailed: Seat, SeatFault, "The agent cannot lock the volume because it is not writable.";

@@ -11,7 +11,7 @@ use kube::api::ListParams;
 use muster_api::Names;
 
 use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::{cluster, pods};
+use crate::objects::{cluster, last_seen, pods};
 use crate::output::{Form, for_programs, print};
 use crate::text::{WARN, age, paint, row, table};
 
@@ -87,17 +87,6 @@ pub(crate) async fn read(kubernetes: &ApiAccess, names: &Names) -> Result<Vec<Ev
 
 fn is_warning(event: &Event) -> bool {
     event.type_.as_deref() == Some("Warning")
-}
-
-/// When an Event last occurred. Different Event APIs fill in different fields.
-fn last_seen(event: &Event) -> Option<Timestamp> {
-    let series = event
-        .series
-        .as_ref()
-        .and_then(|series| Some(series.last_observed_time.as_ref()?.0));
-    let single = event.event_time.as_ref().map(|time| time.0);
-    let times = [series, event.last_timestamp.as_ref().map(|time| time.0), single];
-    times.into_iter().flatten().max()
 }
 
 /// Formats Events as a table.

@@ -65,6 +65,7 @@ pub(crate) fn affected_pod<'a>(reason: R, lines: &'a [Line], seats: &'a [SeatLin
     }
     let of_seat = [
         R::EtcdDoesNotStart,
+        R::VolumeFull,
         R::SeatRefused,
         R::MemberProbablyLost,
         R::HealingHeld,

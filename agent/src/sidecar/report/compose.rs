@@ -20,6 +20,8 @@ pub(super) struct Explanation {
 pub(super) struct Details {
     pub(super) installer: Installer,
     pub(super) finding: Option<Finding>,
+    /// The message of a seat whose etcd is down because its volume is full.
+    pub(super) full_volume: Option<String>,
     pub(super) certificate_problem: Option<String>,
     /// What about TLS keeps the member from its peers.
     pub(super) peer_tls_problem: Option<String>,
@@ -31,10 +33,16 @@ pub(super) struct Details {
     pub(super) unreachable: Option<String>,
 }
 
-/// A hung disk goes first, because other agents act on that reason. Then come the certificates, the root password, another finding that
+/// A hung disk goes first, because other agents act on that reason. Then come a full volume, the certificates, the root password, another finding that
 /// says more than the decision, and the decision.
 pub(super) fn compose(decided: Explanation, details: &Details, me: &Me) -> Explanation {
     let disk_hangs = details.finding == Some(Finding::DiskStalled);
+    if !disk_hangs && let Some(message) = &details.full_volume {
+        return Explanation {
+            reason: Some(Reason::VolumeFull),
+            message: message.clone(),
+        };
+    }
     // A member that has restarted with a new CA, or without TLS, cannot join the others, and neither the network nor a recovery is the cure.
     let of_peer = if decided.reason == Some(Reason::NoQuorum) {
         details.peer_tls_problem.as_ref()

@@ -2,6 +2,7 @@
 //! and in the leader's agent the members.
 
 mod compose;
+mod full_volume;
 pub(crate) mod http;
 mod stalled;
 mod state;
@@ -179,6 +180,7 @@ impl Reporter {
         let details = Details {
             installer,
             finding,
+            full_volume: full_volume::message(&self.ctx, member),
             certificate_problem: maintenance.certificate_problem(),
             peer_tls_problem: mismatch.or_else(|| member.peer_certificate_problem.clone()),
             password_problem: maintenance.password_problem(),

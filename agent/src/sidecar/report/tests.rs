@@ -79,8 +79,8 @@ fn listed(place: Place) -> BTreeSet<String> {
 fn the_reasons_of_the_core_are_those_that_the_table_has_for_seats() {
     let core = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/membership/src");
     let mut reasons = named(&core);
-    // Only the agent knows the certificates.
-    reasons.insert(Reason::CertificateUnusable.name().to_owned());
+    // Only the agent knows the certificates, and why etcd has exited.
+    reasons.extend([Reason::CertificateUnusable, Reason::VolumeFull].map(|reason| reason.name().to_owned()));
     assert_eq!(reasons, listed(Place::Seat));
 }
 

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
+use muster_api::values::password::WRONG_PASSWORD;
 use serde::Serialize;
 
 use self::disks::{faulty_disks, slow_disks};
@@ -178,12 +179,19 @@ fn conditions(examined: &Examined<'_>) -> Vec<Diagnosis> {
 fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let cluster = &examined.detail.cluster;
     let size = usize::try_from(cluster.size).unwrap_or_default();
+    let explaining = [Reason::CertificateUnusable, Reason::VolumeFull].map(Reason::name);
     // The wanted seats have the lowest ordinals.
     let seats = examined.detail.seats.iter().enumerate();
     let silent = seats.filter_map(|(number, seat)| {
         let name = &seat.name;
         let (sentence, advice) = match (&seat.unanswered, &seat.etcd) {
-            _ if seat.disk_fault.is_some() || seat.reason == Reason::CertificateUnusable.name() => return None,
+            _ if seat.disk_fault.is_some() || explaining.contains(&seat.reason.as_str()) => return None,
+            (Some(why), _) if why.contains(WRONG_PASSWORD) => {
+                return Some(Diagnosis::warning(
+                    format!("etcd rejects the root password that {name} has mounted, so its member was not checked."),
+                    "After a change, the pods get the new password within 2 min.",
+                ));
+            }
             (Some(why), _) => (
                 format!("etcd in {name} is not responding: {why}"),
                 format!(

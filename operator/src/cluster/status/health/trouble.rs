@@ -43,12 +43,15 @@ impl HealthInput<'_> {
             let message = self.refused_copy().or_else(|| self.disk_fault(&seat.name));
             return trouble(Reason::SeatRefused, message.unwrap_or_else(|| sentence(seat)));
         }
-        let lacks_password = |seat: &&SeatStatus| seat.reason == Reason::AuthenticationUnsettled.name();
-        if let Some(seat) = self.current_seats().find(lacks_password) {
-            return trouble(Reason::AuthenticationUnsettled, sentence(seat));
+        if let Some(message) = self.reported(Reason::AuthenticationUnsettled) {
+            return trouble(Reason::AuthenticationUnsettled, message);
         }
         if let Some(message) = self.lost_certificates() {
             return trouble(Reason::CertificatesLost, message);
+        }
+        // All volumes fill at the same time, and a recovery is no cure for that.
+        if let Some(message) = self.reported(Reason::VolumeFull) {
+            return trouble(Reason::VolumeFull, message);
         }
         if quorum == Quorum::Lost {
             return trouble(Reason::QuorumLost, self.lost_quorum());
@@ -81,9 +84,8 @@ impl HealthInput<'_> {
             };
             return trouble(Reason::CertificateUnusable, message);
         }
-        let has_unusable_certificate = |seat: &&SeatStatus| seat.reason == Reason::CertificateUnusable.name();
-        if let Some(seat) = self.current_seats().find(has_unusable_certificate) {
-            return trouble(Reason::CertificateUnusable, sentence(seat));
+        if let Some(message) = self.reported(Reason::CertificateUnusable) {
+            return trouble(Reason::CertificateUnusable, message);
         }
         if !progressing && !self.unready().is_empty() {
             return trouble(Reason::MembersNotReady, self.waiting_seats());
@@ -99,6 +101,13 @@ impl HealthInput<'_> {
         }
         let message = self.unsettled_auth()?;
         trouble(Reason::AuthenticationUnsettled, message)
+    }
+
+    /// The message of the first seat that reports this reason.
+    fn reported(&self, reason: Reason) -> Option<String> {
+        self.current_seats()
+            .find(|seat| seat.reason == reason.name())
+            .map(sentence)
     }
 
     fn birth_record_trouble(&self) -> Option<Trouble> {
