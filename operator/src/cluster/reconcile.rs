@@ -95,8 +95,9 @@ async fn observe_and_act(cluster: &ClusterKey, state: &ControllerState) -> Resul
             return Ok(Next::default());
         }
         Err(ReconcileError::Unreadable(unreadable)) => {
+            let next = stop::extend(context, &unreadable.cluster).await;
             report_unreadable(context, &unreadable).await?;
-            return Ok(Next::default());
+            return Ok(next);
         }
         Err(error) => return Err(error),
     };
@@ -122,8 +123,9 @@ async fn follow_spec(state: &ControllerState, observed: &ObservedCluster) -> Res
     let resolved = match existing.resolve(&observed.cluster, None) {
         Ok(resolved) => resolved,
         Err(invalid) => {
+            let next = stop::extend(context, &observed.cluster).await;
             stop::with_outcome(context, observed, ReconcileOutcome::invalid(&invalid)).await?;
-            return Ok(Next::default());
+            return Ok(next);
         }
     };
 
@@ -150,11 +152,7 @@ async fn act(
         users: state.users(&name, observed.cluster.metadata.uid.as_deref()),
         lacks_client_secret: state.lacks_client_secret(&name),
     };
-    let Ensured {
-        resolved,
-        results,
-        deferred,
-    } = prerequisites::ensure(
+    let ensured = prerequisites::ensure(
         &state.context,
         observed,
         published,
@@ -163,7 +161,16 @@ async fn act(
         known,
         is_shared,
     )
-    .await?;
+    .await;
+    if ensured.as_ref().is_err_and(ReconcileError::needs_user) {
+        // That error is the one to report, and its retries repeat this.
+        _ = stop::extend(&state.context, &observed.cluster).await;
+    }
+    let Ensured {
+        resolved,
+        results,
+        deferred,
+    } = ensured?;
     state.set_users(&name, results.user_state.clone());
     state.note_client_secret(&name, results.client_problem.is_some());
     let desired = DesiredCluster::new(observed, published, existing, resolved, results, state.pod_defaults());

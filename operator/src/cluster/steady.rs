@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use muster_api::Names;
+use muster_api::{EtcdCluster, Names};
 
 use crate::cluster::apply::Applied;
 use crate::cluster::build::fingerprint::DependentVersions;
@@ -41,7 +42,10 @@ pub(crate) fn is_steady(
 ) -> bool {
     let cluster = match decode::read(cached.cluster) {
         Ok(cluster) => cluster,
-        Err(unreadable) => return is_current(&unreadable.cluster, &render_unreadable(&unreadable, &Time(now))),
+        Err(unreadable) => {
+            let is_told = is_current(&unreadable.cluster, &render_unreadable(&unreadable, &Time(now)));
+            return is_told && !needs_extension(&unreadable.cluster, Some(&cached.set), now);
+        }
     };
     if format_v1::hides_pods(&cached.set) {
         return false;
@@ -56,15 +60,28 @@ pub(crate) fn is_steady(
         revision: None,
         obstacles: BTreeMap::new(),
     };
-    if !RetainPlan::plan(&observed).is_empty() || rollback::is_open(&observed) || observed.has_stale_tokens() {
-        return false;
-    }
+    let has_work =
+        !RetainPlan::plan(&observed).is_empty() || rollback::is_open(&observed) || observed.has_stale_tokens();
+    !has_work && follows_spec(&observed, cached.dependents, user_state, defaults, now)
+}
+
+/// Whether the stages that act on the spec would do nothing.
+fn follows_spec(
+    observed: &ObservedCluster,
+    dependents: DependentVersions,
+    user_state: Arc<UserState>,
+    defaults: PodDefaults<'_>,
+    now: Timestamp,
+) -> bool {
     let published = observed.published();
-    let existing = ExistingData::of(&observed, &published);
-    let told = |outcome: &ReconcileOutcome<'_>| is_current(&observed.cluster, &render(&observed, outcome, &Time(now)));
+    let existing = ExistingData::of(observed, &published);
+    let told = |outcome: &ReconcileOutcome<'_>| is_current(&observed.cluster, &render(observed, outcome, &Time(now)));
     let resolved = match existing.resolve(&observed.cluster, None) {
         Ok(resolved) => resolved,
-        Err(invalid) => return told(&ReconcileOutcome::invalid(&invalid)),
+        Err(invalid) => {
+            let is_told = told(&ReconcileOutcome::invalid(&invalid));
+            return is_told && !needs_extension(&observed.cluster, observed.set.as_ref(), now);
+        }
     };
     if certificates::check_is_due(&resolved.spec, observed.set.as_ref(), now) {
         return false;
@@ -78,30 +95,34 @@ pub(crate) fn is_steady(
         user_state,
         ..Prerequisites::default()
     };
-    let desired = DesiredCluster::new(&observed, &published, &existing, resolved, prerequisites, defaults);
-    let plan = plan(&observed, &published, &desired, now);
+    let desired = DesiredCluster::new(observed, &published, &existing, resolved, prerequisites, defaults);
+    let plan = plan(observed, &published, &desired, now);
     // The cache has only the metadata of PVCs, not their sizes.
     let Some(plan) = plan.ok().filter(|plan| !plan.expansion.is_open) else {
         return false;
     };
     if desired.spec.paused {
-        let health = HealthInput::new(&desired, &observed, &published, &plan, observed.set.as_ref());
-        return while_unready(&observed, plan.size.size, now).is_none() && told(&ReconcileOutcome::Paused(health));
+        let health = HealthInput::new(&desired, observed, &published, &plan, observed.set.as_ref());
+        return while_unready(observed, plan.size.size, now).is_none() && told(&ReconcileOutcome::Paused(health));
     }
     let owners = observed.cluster.metadata.managed_fields.as_deref().unwrap_or_default();
-    if while_unready(&observed, plan.size.size, now).is_some()
+    if while_unready(observed, plan.size.size, now).is_some()
         || (desired.spec.awaits_auth(&published) && plan.size.size > 0)
         || managed_fields::given_up(owners).is_some()
         || !changes_nothing(&plan)
-        || !knows_pvcs(&observed, &desired)
+        || !knows_pvcs(observed, &desired)
     {
         return false;
     }
-    let Some(applied) = unchanged(&observed, &desired, &plan, cached.dependents) else {
+    let Some(applied) = unchanged(observed, &desired, &plan, dependents) else {
         return false;
     };
-    let health = HealthInput::new(&desired, &observed, &published, &plan, Some(applied.set()));
+    let health = HealthInput::new(&desired, observed, &published, &plan, Some(applied.set()));
     told(&ReconcileOutcome::Applied(&applied, health))
+}
+
+fn needs_extension(cluster: &EtcdCluster, set: Option<&StatefulSet>, now: Timestamp) -> bool {
+    set.and_then(|set| certificates::next_extension(cluster, set, now)) == Some(now)
 }
 
 /// Whether the plan has no writes other than those in `Prepared`.

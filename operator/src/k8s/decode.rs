@@ -27,8 +27,8 @@ pub(crate) fn clusters(client: &Client, namespace: &str) -> Api<Lenient<DynamicO
 #[derive(Debug, thiserror::Error)]
 #[error("this release cannot read {problem}")]
 pub(crate) struct Unreadable {
-    /// The object to report on: its metadata and the decodable part of its status. The spec is a placeholder, and
-    /// nothing is built from it.
+    /// The object to report on: its metadata and the decodable part of its status. The spec is a placeholder, with
+    /// only what the renewal of certificates heeds.
     pub(crate) cluster: EtcdCluster,
     /// The field's path and the decoding error.
     problem: String,
@@ -49,8 +49,13 @@ pub(crate) fn read(stored: DynamicObject) -> Result<EtcdCluster, Box<Unreadable>
         (Err((_, problem)), _) => problem,
         (Ok(_), Some(problem)) => problem.clone(),
     };
+    let placeholder = EtcdClusterSpec {
+        paused: data["spec"]["paused"] == true,
+        tls: decode("spec.tls", &data["spec"]["tls"]).ok(),
+        ..EtcdClusterSpec::of_size(0)
+    };
     Err(Box::new(Unreadable {
-        cluster: cluster(metadata, EtcdClusterSpec::of_size(0)),
+        cluster: cluster(metadata, placeholder),
         problem,
     }))
 }

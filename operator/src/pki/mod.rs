@@ -32,6 +32,7 @@ use self::rotation::{Change, Inventory, Pods, Step, Validity};
 use self::verify::{Maker, TrustedCa};
 
 mod anchors;
+pub(crate) mod extend;
 mod external;
 mod external_secrets;
 mod issue;

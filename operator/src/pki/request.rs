@@ -107,7 +107,7 @@ impl Request {
             [format!("{pod}.{namespace}.svc"), format!("{pod}.{namespace}"), pod]
         });
         Self {
-            authority: format!("{names} CA"),
+            authority: authority_name(names.cluster()),
             hold: plan.hold,
             trust: plan.trust,
             joins: plan.joins,
@@ -162,6 +162,11 @@ impl Request {
             Certificate::Client => Subject::nameless(CLIENT, false),
         }
     }
+}
+
+/// The common name of the operator's CA for a cluster.
+pub(super) fn authority_name(cluster: &str) -> String {
+    format!("{cluster} CA")
 }
 
 /// The cluster domain in the members' peer URLs, which their certificates must cover.

@@ -19,7 +19,7 @@ use muster_http::credentials::USER_MARK;
 
 use super::external_secrets::{bundle, text};
 use super::request::Subject;
-use super::rotation::{CaId, Leaf};
+use super::rotation::{CaId, Leaf, Validity};
 use super::verify::{self, Maker, TrustedCa, VerifyError};
 use super::{Data, Request, Secrets, anchors, issue, key, later};
 
@@ -70,10 +70,26 @@ pub(crate) struct UserTrust {
 }
 
 /// The operator's CA.
-struct Signer {
-    id: CaId,
-    name: String,
-    key: String,
+pub(super) struct Signer {
+    pub(super) id: CaId,
+    pub(super) name: String,
+    pub(super) key: String,
+    pub(super) life: Validity,
+}
+
+impl Signer {
+    /// The CA in the cluster's Secret, if it has this name, has not expired, and is one of the `anchors`.
+    pub(super) fn read(own: &Secrets, name: &str, anchors: &[TrustedCa], now: Timestamp) -> Option<Self> {
+        let data = own.authority.as_ref()?;
+        let key = text(data, key::KEY);
+        let found = verify::authority(text(data, key::CERTIFICATE), key, name)?;
+        (now < found.life.ends && anchors.iter().any(|anchor| anchor.id == found.id)).then(|| Self {
+            id: found.id,
+            name: name.to_owned(),
+            key: key.to_owned(),
+            life: found.life,
+        })
+    }
 }
 
 impl UserTrust {
@@ -84,15 +100,7 @@ impl UserTrust {
         if anchors.is_empty() || trust_digest(of_pods.as_bytes()) != trust {
             return None;
         }
-        let signer = own.authority.as_ref().and_then(|data| {
-            let key = text(data, key::KEY);
-            let found = verify::authority(text(data, key::CERTIFICATE), key, &request.authority)?;
-            (now < found.life.ends && anchors.iter().any(|anchor| anchor.id == found.id)).then(|| Signer {
-                id: found.id,
-                name: request.authority.clone(),
-                key: key.to_owned(),
-            })
-        });
+        let signer = Signer::read(own, &request.authority, &anchors, now);
         let agent = own.certificates.get(&Certificate::Agent);
         let agent = agent.and_then(|data| leaf(data, &request.subject(Certificate::Agent), &anchors, now).ok());
         let client = own.certificates.get(&Certificate::Client);

@@ -234,6 +234,20 @@ pub(super) fn names(certificate: &str) -> Option<BTreeSet<String>> {
     Some(Content::read(&certificate)?.names)
 }
 
+/// The subject that the first certificate in a PEM text has, without any verification. All of its names count as needed.
+pub(super) fn subject(certificate: &str) -> Option<Subject> {
+    let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;
+    let Content { common_name, names, .. } = Content::read(&certificate)?;
+    let hosts = names.iter().filter(|name| name.parse::<IpAddr>().is_err());
+    Some(Subject {
+        common_name,
+        member: true,
+        hosts: hosts.cloned().collect(),
+        addresses: names.iter().flat_map(|name| name.parse()).collect(),
+        needed: names.into_iter().collect(),
+    })
+}
+
 /// Parses a certificate chain, if the key matches its leaf. The length is limited because path building tries every
 /// intermediate, so a chain of thousands would keep the operator busy for minutes.
 fn pair(certificate: &str, key: &str) -> Option<Vec<CertificateDer<'static>>> {

@@ -36,6 +36,7 @@ mod certificates;
 mod cleanup;
 mod dependents;
 pub(crate) mod evict;
+pub(crate) mod extend;
 mod external_certificates;
 mod healing;
 mod network_policy;

@@ -40,7 +40,7 @@ mod secret;
 mod tests;
 
 /// The number of users whose Secrets are handled at once.
-const CONCURRENCY: usize = 8;
+pub(super) const CONCURRENCY: usize = 8;
 /// The time after which the remaining users wait for the next reconciliation, so that they do not delay the cluster.
 const BUDGET: Duration = Duration::from_secs(10);
 /// The timeout of a whole check, which leaves the reconciliation time for its other stages.

@@ -2,13 +2,15 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
+use muster_api::EtcdCluster;
+use muster_api::protocol::names::CLUSTER_LABEL;
 use muster_api::protocol::workload::replicas;
 
 use super::tls::MemberTransport;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::observe::stateful_set::{last_applied_template, revision};
 use crate::cluster::spec::ValidSpec;
-use crate::k8s::ownership::controller;
+use crate::k8s::ownership::{self, controller};
 use crate::k8s::template;
 use crate::pki::{CertificateState, MAX_CLOCK_SKEW, PodTrust, later, max_check_interval};
 
@@ -28,6 +30,15 @@ pub(crate) fn check_is_due(spec: &ValidSpec, set: Option<&StatefulSet>, now: Tim
         let complete = state.stuck.is_empty() && !state.awaits_certificates();
         ahead && complete && state.request == spec.certificate_request(tls)
     })
+}
+
+/// When the certificates of a cluster whose spec cannot be applied are to be extended next. `None` if it has none, or is paused.
+pub(crate) fn next_extension(cluster: &EtcdCluster, set: &StatefulSet, now: Timestamp) -> Option<Timestamp> {
+    let is_own = ownership::belongs_to(&set.metadata, &cluster.metadata, CLUSTER_LABEL);
+    if cluster.spec.paused || !is_own {
+        return None;
+    }
+    CertificateState::on(set)?.next_extension(now)
 }
 
 /// The CAs that the running pods were started with.

@@ -1,9 +1,12 @@
 //! The end of a reconciliation that does not apply its plan.
 //!
 //! It writes only the status, and removes the EtcdCluster as the owner of data that the spec retains: a user may switch
-//! to `Retain` and delete the cluster while it is paused or stuck.
+//! to `Retain` and delete the cluster while it is paused or stuck. Unless it is paused, its certificates are still renewed.
+
+use muster_api::EtcdCluster;
 
 use crate::cluster::apply::Target;
+use crate::cluster::apply::extend::extend_certificates;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::state::ControllerState;
@@ -54,6 +57,12 @@ pub(super) async fn with_error(state: &ControllerState, observed: &ObservedClust
         None => without_outcome(&state.context, observed).await,
     };
     reported.map_or_else(Next::failed, |()| next)
+}
+
+/// Renews the certificates with their present content, so that a mistake in the spec does not lock the clients out.
+pub(super) async fn extend(context: &Context, cluster: &EtcdCluster) -> Next {
+    let extended = Box::pin(extend_certificates(&context.client, cluster)).await;
+    extended.map_or_else(Next::failed, Next::after)
 }
 
 async fn release(context: &Context, observed: &ObservedCluster) -> Result<(), ReconcileError> {

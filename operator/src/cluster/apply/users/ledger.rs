@@ -46,6 +46,14 @@ impl Ledger {
 }
 
 impl Target<'_> {
+    /// The user of each Secret that may have been written.
+    ///
+    /// # Errors
+    /// See [`Self::read_ledger`].
+    pub(in crate::cluster::apply) async fn user_secrets(&self) -> Result<BTreeMap<String, String>, ReconcileError> {
+        Ok(self.read_ledger().await?.written.secrets)
+    }
+
     /// # Errors
     /// The Secret belongs to something else, or the request failed.
     pub(super) async fn read_ledger(&self) -> Result<Ledger, ReconcileError> {

@@ -183,7 +183,7 @@ impl Target<'_> {
         }
     }
 
-    pub(super) async fn secret(&self, name: &str) -> Result<Option<Secret>, ReconcileError> {
+    pub(in crate::cluster::apply) async fn secret(&self, name: &str) -> Result<Option<Secret>, ReconcileError> {
         let found = self.secrets().get_opt(name).await;
         let found = found.map_err(ReconcileError::reading("Secret"))?;
         Ok(found.map(Lenient::into_inner))
