@@ -66,8 +66,9 @@ impl Lockout {
             Self::LostCa => Impossible
                 .because(format!(
                     "an earlier release has left certificates, but the Secret {names}-root-ca with their CA does not exist, so their \
-                     renewal would lock all clients out. To keep the clients' certificates valid, restore that Secret from a backup, \
-                     or name their issuer in tls.issuerRef"
+                     renewal would lock all clients out. To keep the clients' certificates valid, first delete the Certificate \
+                     {names}-root-ca, whose new key would overwrite the Secret, and then restore that from a backup. If they are from \
+                     another issuer, name that in tls.issuerRef instead"
                 ))
                 .with(Some(Cure::NewCa)),
         }

@@ -161,7 +161,7 @@ The PVC templates, as a JSON array.
 The labels of hooks. They lack the cluster's label, by which the Services select the members.
 */}}
 {{- define "muster-etcd.hookLabels" -}}
-{{- include "muster-etcd.entries" (list . .Values.commonLabels (dict "app.kubernetes.io/name" "muster-etcd-hook")) }}
+{{- include "muster-etcd.entries" (list . .Values.commonLabels (dict "app.kubernetes.io/name" "muster-etcd-hook") (include "muster-etcd.leftoverLabel" . | fromJson)) }}
 {{- end }}
 
 {{/*

@@ -103,15 +103,37 @@ so no advice may assume that the cluster is new.
 {{- end }}
 
 {{/*
-The lines of a refusal that offer the former values, and the password in the Secret that the README creates and rootPassword writes.
+The lines of a refusal that offer the former values, and the password in the Secret that the guide creates and rootPassword writes.
 No refusal offers a new password, because an upgrade would give it to root and lock the clients out.
 */}}
 {{- define "muster-etcd.offerValues" -}}
+{{- if .Release.IsUpgrade -}}
 --reset-then-reuse-values    # makes helm upgrade keep the release's values; with another tool, pass them all again
+{{- else }}
+{{- with include "muster-etcd.formerAccess" . -}}
+--set {{ . }}    # what the Secrets of an earlier release were made for
+{{- else -}}
+Pass them all again.
+{{- end }}
+{{- end }}
 {{- end }}
 {{- define "muster-etcd.offerPassword" -}}
 {{- $name := include "muster-etcd.name" . -}}
---set VALUES.auth.rbac.existingSecret={{ $name }}    # the password in the Secret {{ $name }}; for a new cluster, first create it as in docs/guides/etcd-chart.md
+--set VALUES.auth.rbac.existingSecret={{ $name }}    # the password in the Secret {{ $name }}; for a new cluster, first create it as in docs/guides/etcd-chart-password.md
+{{- end }}
+
+{{/*
+Prints something if anyone but Helm was the last to write the password in a Secret. The manager that has created it owns its type.
+*/}}
+{{- define "muster-etcd.isEdited" -}}
+{{- $isEdited := false }}
+{{- $isHelms := false }}
+{{- range dig "metadata" "managedFields" list . }}
+{{- if hasKey (dig "fieldsV1" "f:data" dict .) "f:etcd-root-password" }}
+{{- if or (hasKey .fieldsV1 "f:type") (contains "helm" (lower .manager)) }}{{ $isHelms = true }}{{ else }}{{ $isEdited = true }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if and $isEdited (not $isHelms) }}yes{{ end }}
 {{- end }}
 
 {{- define "muster-etcd.findings.password" -}}
@@ -119,8 +141,9 @@ No refusal offers a new password, because an upgrade would give it to root and l
 {{- if not $rbac.create }}
 {{- include "muster-etcd.findings.open" . }}
 {{- else if not (or $rbac.rootPassword $rbac.existingSecret) }}
-REFUSED: VALUES.auth.rbac.create needs a password, and this chart generates none. Existing data keeps the one that it has, so use one of these:
+REFUSED: VALUES.auth.rbac.create needs a password, and this chart generates none. If the cluster exists, it needs its former values:
   {{ include "muster-etcd.offerValues" . }}
+  Otherwise add:
   {{ include "muster-etcd.offerPassword" . }}
 {{- else if $rbac.existingSecret }}
 {{- range list "rootPassword" "previousRootPassword" }}
@@ -130,13 +153,18 @@ WARNING: VALUES.auth.rbac.{{ . }} is ignored, because the passwords come from ex
 {{- end }}
 {{- else if gt (len $rbac.rootPassword) 72 }}
 REFUSED: VALUES.auth.rbac.rootPassword has more than 72 bytes, which etcd cannot hash. Choose a shorter one.
-{{- else if and .Release.IsInstall (not $rbac.previousRootPassword) }}
+{{- else if not $rbac.previousRootPassword }}
 {{- $name := include "muster-etcd.name" . }}
-{{- $kept := dig "data" "etcd-root-password" "" (lookup "v1" "Secret" .Release.Namespace $name) }}
+{{- $secret := lookup "v1" "Secret" .Release.Namespace $name }}
 {{- $hasData := eq (dig "data" "phase" "" (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-birth"))) "formed" }}
-{{- if and $hasData $kept (ne $kept (b64enc $rbac.rootPassword)) }}
+{{- if or (not $hasData) (has (dig "data" "etcd-root-password" "" $secret) (list "" (b64enc $rbac.rootPassword))) }}
+{{- else if .Release.IsInstall }}
 REFUSED: VALUES.auth.rbac.rootPassword would overwrite the one in the Secret {{ $name }}, which the data of an earlier release needs. To keep that data and its clients, add this, or else delete the data first (docs/guides/etcd-chart.md#uninstall):
   --set VALUES.auth.rbac.existingSecret={{ $name }}
+{{- else if include "muster-etcd.isEdited" $secret }}
+REFUSED: VALUES.auth.rbac.rootPassword would overwrite the password that somebody has put into the Secret {{ $name }}, and lock its clients out. To keep that one, add:
+  --set VALUES.auth.rbac.existingSecret={{ $name }},VALUES.auth.rbac.rootPassword=
+  To replace it, give it as VALUES.auth.rbac.previousRootPassword.
 {{- end }}
 {{- end }}
 {{- if and $rbac.create .Values.handOver (eq .Values.tls.mode "Disabled") }}
@@ -181,8 +209,10 @@ REFUSED: Every client that reaches etcd would have full access, as in the runnin
 REFUSED: Every client that reaches etcd would have full access. If the cluster exists, it needs its former values:
   {{ include "muster-etcd.offerValues" . }}
   Otherwise choose one of these. For a cluster that exists, choose what it has now, or its clients are locked out:
+  {{- if ne (include "muster-etcd.keptTransport" .) "plain" }}
+  --set {{ include "muster-etcd.tlsSettings" . }}    # mutual TLS, which protects all of etcd's ports (docs/guides/etcd-chart.md#use-tls)
+  {{- end }}
   {{ include "muster-etcd.offerPassword" . }}
-  --set {{ include "muster-etcd.tlsSettings" . }}    # client certificates (docs/guides/etcd-chart.md#use-tls)
   --set VALUES.auth.rbac.create=false    # no authentication
 {{- else if .Values.adoptVolumes }}
 WARNING: VALUES.adoptVolumes keeps the data's root password, which Bitnami's chart sets by default, but auth.rbac has none. See docs/guides/migration-from-helm.md.

@@ -36,16 +36,4 @@ REFUSED: VALUES.auth.client.existingSecret has a certificate that etcd would rej
   To keep your certificates, issue etcd's from the same CA (docs/guides/etcd-chart.md#bring-your-certificates), and add `--set {{ include "muster-etcd.secretsSettings" . }}`
   To give the parent a certificate of the release's CA, add `--set VALUES.auth.client.existingSecret={{ $name }}-client-issued,VALUES.auth.client.certFilename=tls.crt,VALUES.auth.client.certKeyFilename=tls.key,VALUES.auth.client.caFilename=ca.crt`
 {{- end }}
-{{- /* cert-manager would keep these certificates under a new CA until their renewal. Without lookup, the upgrade check finds them. */}}
-{{- if and $tls.ownCA .Release.IsInstall (not (lookup "v1" "Secret" .Release.Namespace $tls.ownCA)) }}
-{{- $left := list }}
-{{- range $holder := keys (include "muster-etcd.objects" . | fromJson).certificates | sortAlpha }}
-{{- with lookup "v1" "Secret" $.Release.Namespace (printf "%s-%s-issued" $name $holder) }}{{ $left = append $left .metadata.name }}{{ end }}
-{{- end }}
-{{- with $left }}
-REFUSED: An earlier release has left certificates, but the Secret {{ $tls.ownCA }} with their CA does not exist, so their renewal would lock all clients out. Choose one of these:
-  To keep the clients' certificates valid, restore that Secret from a backup, or name their issuer in VALUES.tls.issuerRef.
-  To start with a new CA, whose certificate the clients must load from {{ $name }}-client-issued, run `kubectl --namespace {{ $.Release.Namespace }} delete secret {{ join " " . }}`
-{{- end }}
-{{- end }}
 {{- end }}

@@ -15,11 +15,14 @@ users renew the other certificates.
   kind: Certificate
   metadata:
     name: {{ $name }}
+    labels: {{ include "muster-etcd.leftoverLabel" . }}
     annotations: {helm.sh/resource-policy: keep}
   spec:
     isCA: true
     commonName: {{ $name }}
     secretName: {{ $name }}
+    secretTemplate:
+      labels: {{ include "muster-etcd.leftoverLabel" . }}
     duration: 87600h0m0s
     privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Never}
     issuerRef: {name: {{ $signer }}}

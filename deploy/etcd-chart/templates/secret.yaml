@@ -4,6 +4,6 @@
 {{- $entry := include "muster-etcd.password" . | fromJson }}
 {{- $data := include "muster-etcd.passwordData" . | fromJson }}
 {{- /* The data outlives the release and needs its password. A later release may also name this Secret in existingSecret. */}}
-{{- $metadata := dict "name" $entry.name "annotations" (dict "helm.sh/resource-policy" "keep") }}
+{{- $metadata := dict "name" $entry.name "labels" (include "muster-etcd.leftoverLabel" . | fromJson) "annotations" (dict "helm.sh/resource-policy" "keep") }}
 {{- include "muster-etcd.document" (list . (dict "apiVersion" "v1" "kind" "Secret" "metadata" $metadata "type" "Opaque" "data" $data)) }}
 {{- end }}

@@ -37,22 +37,45 @@ func TestAnOpenClusterIsAChoiceAndEachLineOfTheRefusalMakesOne(t *testing.T) {
 		if err == nil || len(lines) != 3 {
 			t.Fatalf("%s: %.600s", values, refusal)
 		}
-		for at, expected := range [][]string{{"password"}, {"tls"}, nil} {
+		for at, expected := range [][]string{{"tls"}, {"password"}, nil} {
 			manifest, _ := asWritten(t, parse(t, values), "--set", lines[at])
 			equal(t, values+" with "+lines[at], protection(t, manifest[strings.Index(manifest, "---\n"):]), expected)
 		}
 	}
 }
 
-// Without lookup, an upgrade that has dropped its values looks like an install.
 func TestARefusalFirstOffersTheFormerValuesAndNeverANewPassword(t *testing.T) {
-	for _, values := range []string{"{}", "auth: {rbac: {create: true}}"} {
-		refusal, _ := asWritten(t, parse(t, values))
-		offers := captures(`(?m)^  (--.*?)    #`, refusal)
-		if len(offers) < 2 || strings.Contains(refusal, "openssl") || strings.Contains(refusal, "rootPassword") {
-			t.Fatalf("%s: %.900s", values, refusal)
+	const secret = "--set etcd.auth.rbac.existingSecret=shop-etcd"
+	for values, choices := range map[string][]string{
+		"{}":                           {"--set etcd.tls.mode=CertManager", secret, "--set etcd.auth.rbac.create=false"},
+		"auth: {rbac: {create: true}}": {secret},
+	} {
+		// Without lookup, an upgrade that has dropped its values looks like an install, which has no flag for them.
+		for flag, former := range map[string]string{
+			"--is-upgrade":       "--reset-then-reuse-values",
+			"--is-upgrade=false": "Pass them all again.",
+		} {
+			refusal, _ := asWritten(t, parse(t, values), flag)
+			if strings.Contains(refusal, "openssl") || strings.Contains(refusal, "rootPassword") {
+				t.Fatalf("%s: %.900s", values, refusal)
+			}
+			equal(t, values+" "+flag, captures(`(?m)^  (--.*?|Pass.*)(?:    #|$)`, refusal), append([]string{former}, choices...))
 		}
-		equal(t, values, offers[:2], []string{"--reset-then-reuse-values", "--set etcd.auth.rbac.existingSecret=shop-etcd"})
+	}
+}
+
+func TestARefusalDoesNotLookLikeAFailedTest(t *testing.T) {
+	refusal, _ := asWritten(t, tree{})
+	contains(t, refusal, "templates/validate-values.yaml")
+}
+
+func TestARestoreGetsThePasswordOnlyWithoutTLS(t *testing.T) {
+	const restore = " startFromSnapshot.enabled=true startFromSnapshot.existingClaim=saved"
+	for settings, expected := range map[string]bool{password: true, password + " tls.mode=CertManager": false} {
+		objects := etcdObjects(t, strings.Fields(settings+restore)...)
+		job := asJSON(objects[restoreJob(objects, "Job ns/shop-etcd-restore-digest")])
+		contains(t, job, "--to=")
+		equal(t, settings, strings.Contains(job, "/etc/muster/root/etcd-root-password"), expected)
 	}
 }
 
