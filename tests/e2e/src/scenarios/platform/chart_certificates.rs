@@ -19,7 +19,6 @@ use crate::scenarios::shared::tls;
 use crate::wait::{holds, secs, until};
 use crate::{agent, false_alarms};
 
-/// The scenario `cert-manager` deletes the Certificate CRD, so these run alone.
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
@@ -27,7 +26,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "cert-manager renews the CA with a new key: the status, why, doctor and an Event name it, nothing restarts, and their command cures it",
         new_ca
     )
-    .alone()
     .needs(&[Tool::Helm, Tool::CertManager])
     .within(900),
     scenario!(
@@ -36,7 +34,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "the same without persistence and during a rollout, where the guide's commands keep the data",
         new_ca_without_persistence
     )
-    .alone()
     .needs(&[Tool::Helm, Tool::CertManager, Tool::Busybox])
     .within(900),
     scenario!(
@@ -45,7 +42,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "the guide's steps make a CA with cert-manager's defaults last, and stop if it has a new key already",
         prolonged_ca
     )
-    .alone()
     .needs(&[Tool::Helm, Tool::CertManager]),
     scenario!(
         Hard,
@@ -53,7 +49,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "with a SelfSigned issuer, the status says that one CA must sign all certificates",
         self_signed
     )
-    .alone()
     .needs(&[Tool::Helm, Tool::CertManager]),
 ];
 
@@ -228,7 +223,7 @@ pub(super) async fn install<'a>(cx: &'a Ctx, values: &str) -> Result<(Cluster<'a
 }
 
 /// Triggers renewals as `cmctl renew` does, and waits for them. Each Certificate's Secret has its name.
-pub(super) async fn renew(cx: &Ctx, certificates: &[&str]) -> Result<()> {
+pub(crate) async fn renew(cx: &Ctx, certificates: &[&str]) -> Result<()> {
     let issuing = json!({ "type": "Issuing", "status": "True", "reason": "ManuallyTriggered" });
     let patch = json!([{ "op": "add", "path": "/status/conditions/-", "value": issuing }]).to_string();
     for name in certificates {

@@ -18,7 +18,6 @@ use crate::scenarios::shared::{steps, tls};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
-/// The scenario `cert-manager` deletes the Certificate CRD, so these run alone.
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
@@ -26,7 +25,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "the chart's own CA keeps its key through an upgrade, a rollback, a reinstall and a handover, after which no agent restarts etcd",
         own_ca
     )
-    .alone()
     .needs(&[Tool::Helm, Tool::CertManager])
     .within(900),
     scenario!(
@@ -35,7 +33,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "a CA is renewed with its key under writes: ephemeral members restart in turn once all serve, and take clients after the first expiry",
         renewed_ca
     )
-    .alone()
     .needs(&[Tool::Helm, Tool::CertManager])
     .within(900),
 ];

@@ -2,8 +2,6 @@
 
 use anyhow::{Context as _, Result, ensure};
 use muster_api::Reason;
-use serde_json::json;
-use tokio::net::TcpStream;
 
 use super::chart_certificates::{CERTIFICATES, MOUNT_SECONDS, install, renew};
 use super::shell::{CHART_GUIDE, Shell, code};
@@ -15,13 +13,12 @@ use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::tls;
 use crate::wait::{secs, until};
 
-/// The scenario `cert-manager` deletes the Certificate CRD, so these run alone.
 #[rustfmt::skip]
 pub(super) const SCENARIOS: &[Scenario] = &[
-    scenario!(Hard, "chart-clean-up", "the guide's command deletes all that a release leaves; an install over certificates without their CA is refused, and both cures work", with_helm_4).alone().needs(&[Tool::Helm, Tool::CertManager]).within(600),
-    scenario!(Hard, "chart-clean-up-helm3", "the same with Helm 3", with_helm_3).alone().needs(&[Tool::Helm3, Tool::CertManager]).within(600),
-    scenario!(Hard, "chart-lost-ca", "without lookup, the check refuses that install; doctor warns of a cluster in that state, and the guide's steps cure it", lost_ca).alone().needs(&[Tool::Helm, Tool::CertManager]).within(600),
-    scenario!(Hard, "chart-tls-forgotten", "an install without TLS over volumes that had it names TLS, and no recovery", tls_forgotten).alone().needs(&[Tool::Helm, Tool::CertManager]),
+    scenario!(Hard, "chart-clean-up", "the guide's command deletes all that a release leaves; an install over certificates without their CA is refused, and both cures work", with_helm_4).needs(&[Tool::Helm, Tool::CertManager]).within(600),
+    scenario!(Hard, "chart-clean-up-helm3", "the same with Helm 3", with_helm_3).needs(&[Tool::Helm3, Tool::CertManager]).within(600),
+    scenario!(Hard, "chart-lost-ca", "without lookup, the check refuses that install; doctor warns of a cluster in that state, and the guide's steps cure it", lost_ca).needs(&[Tool::Helm, Tool::CertManager]).within(600),
+    scenario!(Hard, "chart-tls-forgotten", "an install without TLS over volumes that had it is refused; as plain YAML, it names TLS, and no recovery", tls_forgotten).needs(&[Tool::Helm, Tool::CertManager]),
 ];
 
 const VALUES: &str = "etcd deploy/etcd-chart --set tls.mode=CertManager,replicaCount=1";
@@ -53,15 +50,6 @@ impl<'a> Release<'a> {
         self.cluster.converged(1, secs(30)).await.map(drop)
     }
 
-    /// Reads the data on a new connection, with the files that a client has loaded.
-    async fn read_as(&self, client: &tls::Files) -> Result<()> {
-        let stream = TcpStream::connect(self.cluster.address(0).await?).await?;
-        let key = json!({ "key": k8s_openapi::ByteString(b"data/before/0".into()) });
-        let found = tls::post(stream, client, "localhost", "/v3/kv/range", None, &key).await?;
-        ensure!(found["count"] == "1", "{found}");
-        Ok(())
-    }
-
     /// Has the kubelet mount the present Secrets now, in place of at its next periodic sync.
     async fn remount(&self) -> Result<()> {
         let touch = "kubectl annotate pod etcd-0 --overwrite touched=$RANDOM";
@@ -73,7 +61,7 @@ impl<'a> Release<'a> {
         let cx = self.cluster.cx;
         renew(cx, &CERTIFICATES).await?;
         self.remount().await?;
-        self.read_as(&tls::secret(cx, "etcd-client-issued").await?).await?;
+        tls::reads_data(&self.cluster, &tls::secret(cx, "etcd-client-issued").await?).await?;
         Plugin::new(cx)?.tell("doctor etcd").await.map(drop)
     }
 }
@@ -91,12 +79,26 @@ async fn clean_up(cx: &Ctx, helm: &str) -> Result<()> {
     let (shell, client) = (&release.shell, tls::secret(cx, "etcd-client-issued").await?);
     shell.run(UNINSTALL).await?;
     let save = "kubectl get secret etcd-root-ca -o json | jq '.metadata |= {name, labels, annotations}' >ca.json";
-    shell.run(&format!("{save} && {DELETE_CA}")).await?;
-    let refusal = shell.refusal(&format!("helm install {VALUES}")).await?;
-    shell.run("kubectl create -f ca.json").await?;
+    shell.run(save).await?;
+    let mut refusal = anyhow::anyhow!("no refusal");
+    for restores_first in [false, true] {
+        let lose = "kubectl delete secret etcd-root-ca && kubectl wait certificate/etcd-root-ca --for jsonpath={.status.nextPrivateKeySecretName}";
+        shell.run(lose).await?;
+        if restores_first {
+            shell.run("kubectl create -f ca.json").await?;
+        }
+        let refused = shell.refusal(&format!("helm install {VALUES}")).await?;
+        Plugin::new(cx)?.follow_first(&format!("{refused:#}")).await?;
+        if !restores_first {
+            shell.run("kubectl create -f ca.json").await?;
+            refusal = refused;
+        }
+        release.install().await?;
+        shell.run(UNINSTALL).await?;
+    }
     release.install().await?;
     release.survives_renewal().await?;
-    release.read_as(&client).await?;
+    tls::reads_data(&release.cluster, &client).await?;
 
     shell.run(&format!("{UNINSTALL} && {DELETE_CA}")).await?;
     Plugin::new(cx)?
@@ -113,7 +115,7 @@ async fn clean_up(cx: &Ctx, helm: &str) -> Result<()> {
     shell.refusal(refused).await?;
     shell.run(UNINSTALL).await?;
     shell
-        .run(&code(cx, CHART_GUIDE, "secret/NAME")?.replace("NAME", "etcd"))
+        .run(&code(cx, CHART_GUIDE, "made-for")?.replace("NAME", "etcd"))
         .await?;
     until("nothing to be left", secs(30), async || {
         let kinds = "all,pvc,configmaps,secrets,serviceaccounts,roles,rolebindings,certificates,issuers";
@@ -128,7 +130,7 @@ async fn clean_up(cx: &Ctx, helm: &str) -> Result<()> {
     let mut stranger = tls::secret(cx, "etcd-client-issued").await?;
     stranger.extend(client.into_iter().filter(|(file, _)| file != "ca.crt"));
     ensure!(
-        release.read_as(&stranger).await.is_err(),
+        tls::reads_data(&release.cluster, &stranger).await.is_err(),
         "the deleted cluster's client gets in"
     );
     release.survives_renewal().await
@@ -192,8 +194,17 @@ async fn tls_forgotten(cx: &Ctx) -> Result<()> {
     );
     shell.run(UNINSTALL).await?;
     cx.causes(Reason::CertificateUnusable);
+    let open = format!(
+        "etcd deploy/etcd-chart --namespace {} --set auth.rbac.create=false",
+        cx.namespace
+    );
+    shell.refusal(&format!("helm install {open}")).await?;
     shell
-        .run("helm install etcd deploy/etcd-chart --set auth.rbac.create=false")
+        .run(&format!("helm template {open} --no-hooks >open.yaml"))
+        .await?;
+    let without_record = "kubectl create -f open.yaml --dry-run=client -o json | jq 'select(.kind != \"ConfigMap\")'";
+    shell
+        .run(&format!("{without_record} >open.json && kubectl create -f open.json"))
         .await?;
     let why = until("why to name TLS", secs(60), async || {
         let why = plugin.tell("why etcd").await?;
@@ -202,7 +213,7 @@ async fn tls_forgotten(cx: &Ctx) -> Result<()> {
     })
     .await?;
     cx.note(why);
-    shell.run(UNINSTALL).await?;
+    shell.run("kubectl delete -f open.json --cascade=foreground").await?;
     shell
         .run("helm install etcd deploy/etcd-chart --set tls.mode=CertManager --wait")
         .await?;

@@ -33,7 +33,8 @@ async fn deleted_keys(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("etcd");
     cluster.create(1).await?;
     let mut client = cluster.client().await?;
-    let expected = fill(&mut client).await?;
+    let mut expected = fill(&mut client).await?;
+    let saved = expected.clone();
     shell.run("kubectl apply -f deploy/samples/backup-volume.yaml").await?;
     completed(cx, "etcdbackup/once").await?;
 
@@ -44,16 +45,38 @@ async fn deleted_keys(cx: &Ctx) -> Result<()> {
         found == format!("{revision} deleted 6, such as /shop/a  b \n"),
         "{found}"
     );
-    run(&format!("REVISION={revision}"), "REVISION - 1").await?;
+    let save = async |first, last| {
+        let list = code(cx, PAGE, "changes()")?;
+        let function = list.split("oldest=").next().unwrap_or_default();
+        run(&format!("FIRST={first} LAST={last}\n{function}"), "${FIRST").await
+    };
+    save(revision, revision).await?;
+    put_back(cx, &shell, &mut client, &expected).await?;
+
+    cx.step("a job deletes one key, the application writes, and the job deletes the rest");
+    let first = client.delete("/shop/empty", None).await?;
+    let first = first.header().context("no header")?.revision();
+    for (key, value) in [("/shop/binary", "updated"), ("/shop/created", "later")] {
+        client.put(key, value, None).await?;
+        expected.insert(key.into(), value.into());
+    }
+    let lease = client.lease_grant(3600, None).await?.id();
+    client
+        .put("/shop/lock", "", Some(PutOptions::new().with_lease(lease)))
+        .await?;
+    let last = delete(&mut client).await?;
+    client.put("/shop/done", "", None).await?;
+    client.delete("/shop/done", None).await?;
+    save(first, last).await?;
     put_back(cx, &shell, &mut client, &expected).await?;
 
     let revision = delete(&mut client).await?;
     client.compact(revision + 1, None).await?;
-    let compacted = run(&format!("REVISION={revision}"), "REVISION - 1").await;
+    let compacted = save(revision, revision).await;
     let error = format!("{:#}", compacted.err().context("the history is still there")?);
     ensure!(error.contains("revision has been compacted"), "{error}");
     run("BACKUP=once", "etcdbackup/").await?;
-    put_back(cx, &shell, &mut client, &expected).await
+    put_back(cx, &shell, &mut client, &saved).await
 }
 
 async fn encrypted(cx: &Ctx) -> Result<()> {

@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::shell::{Shell, read_page};
+use super::shell::{Shell, after_build, read_page};
 use crate::ctx::Ctx;
 use crate::page;
 use crate::scenario::{Scenario, Variant, scenario};
@@ -18,12 +18,30 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     .per_commit(&[Variant::Default]),
     scenario!(
         Main,
+        "manual-readme",
+        "the README's first install gives a cluster with mutual TLS",
+        readme
+    ),
+    scenario!(
+        Main,
         "manual-backup",
         "the commands of the backup and restore guides, and the data in each cluster that they restore or roll back",
         backup_and_restore
     )
     .within(600),
 ];
+
+async fn readme(cx: &Ctx) -> Result<()> {
+    let first = page::code(&read_page(cx, "../README.md")?, "REGISTRY=").map(str::to_owned);
+    ensure!(
+        first.is_some_and(|commands| commands.starts_with("make deploy")),
+        "the operator is not the first"
+    );
+    Shell::new(cx, &[]).await?.run(&after_build(cx, "make deploy")?).await?;
+    let found = cx.cluster("etcd").with_tls().client().await?.get("hello", None).await?;
+    ensure!(found.count() == 1, "{found:?}");
+    Ok(())
+}
 
 async fn tutorial(cx: &Ctx) -> Result<()> {
     follow(cx, &reader(cx).await?, "getting-started/tutorial.md").await?;

@@ -4,7 +4,7 @@ mod application;
 mod argocd;
 mod assigned_user_ids;
 mod busy_node;
-mod chart_certificates;
+pub(super) mod chart_certificates;
 mod chart_lasting_ca;
 mod chart_leftovers;
 mod chart_own_certificates;
@@ -65,6 +65,9 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     dashboards::SCENARIOS,
     diagnostics::SCENARIOS,
     helm::SCENARIOS,
+    etcd_chart::first_install::SCENARIOS,
+    etcd_chart::edited_password::SCENARIOS,
+    etcd_chart::rebuild::SCENARIOS,
     etcd_chart::SCENARIOS,
     chart_certificates::SCENARIOS,
     chart_lasting_ca::SCENARIOS,

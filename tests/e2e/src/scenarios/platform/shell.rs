@@ -23,6 +23,12 @@ pub(super) fn read_page(cx: &Ctx, name: &str) -> Result<String> {
     fs::read_to_string(cx.world.bed.root().join("docs").join(name)).with_context(|| name.to_owned())
 }
 
+/// The README's commands that follow this one, which builds the images.
+pub(super) fn after_build(cx: &Ctx, build: &str) -> Result<String> {
+    let commands = code(cx, "../README.md", build)?;
+    Ok(commands.split_once('\n').context("one line")?.1.to_owned())
+}
+
 /// The first code on a page that has these words.
 pub(crate) fn code(cx: &Ctx, name: &str, words: &str) -> Result<String> {
     let text = read_page(cx, name)?;
@@ -47,6 +53,9 @@ impl<'a> Shell<'a> {
     pub(crate) async fn new(cx: &'a Ctx, programs: &[PathBuf]) -> Result<Self> {
         let folder = cx.scratch("shell")?;
         std::os::unix::fs::symlink(cx.world.bed.root().join("deploy"), folder.join("deploy"))?;
+        // The test cluster has the chart's default images.
+        fs::create_dir(folder.join("out"))?;
+        fs::write(folder.join("out/images.yaml"), "{}")?;
         fs::copy(
             env::var_os("KUBECONFIG").context("no KUBECONFIG")?,
             folder.join("kubeconfig"),

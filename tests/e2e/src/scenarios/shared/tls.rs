@@ -87,6 +87,15 @@ pub(crate) async fn post(
     )?)
 }
 
+/// Reads the data `before` on a new connection, with the files that a client has loaded.
+pub(crate) async fn reads_data(cluster: &Cluster<'_>, client: &Files) -> Result<()> {
+    let stream = TcpStream::connect(cluster.address(0).await?).await?;
+    let key = json!({ "key": k8s_openapi::ByteString(b"data/before/0".into()) });
+    let found = post(stream, client, "localhost", "/v3/kv/range", None, &key).await?;
+    ensure!(found["count"] == "1", "{found}");
+    Ok(())
+}
+
 /// Creates the CA issuer `ca` from a self-signed issuer, as cert-manager's documentation describes.
 pub(crate) async fn issuer(cx: &Ctx) -> Result<()> {
     let object = |kind: &str, name: &str, spec: Value| json!({ "apiVersion": "cert-manager.io/v1", "kind": kind, "metadata": { "name": name }, "spec": spec });

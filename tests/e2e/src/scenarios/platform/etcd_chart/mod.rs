@@ -5,7 +5,8 @@ mod busy_leader;
 mod chart_source;
 mod circumstances;
 mod corrections;
-mod first_install;
+pub(super) mod edited_password;
+pub(super) mod first_install;
 mod flux;
 mod misspelled_class;
 mod open_release;
@@ -13,6 +14,7 @@ mod other_tools;
 mod outages;
 mod password;
 mod password_in_force;
+pub(super) mod rebuild;
 mod release;
 mod repeated_restores;
 mod rollbacks;
@@ -86,8 +88,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-stuck-crash", "a member crashes during a stuck rollout, which from Kubernetes 1.37 on replaces it; a rollback ends the outage", stuck_rollouts::crash).needs(&[Tool::Helm]).within(720),
     scenario!(Hard, "chart-stuck-crash-ephemeral", "the same without persistence: the last copy stays, and the guide's steps recover from it", stuck_rollouts::crash_without_persistence).needs(&[Tool::Helm]).within(720),
     scenario!(Hard, "chart-quota", "a used-up ResourceQuota leaves the check without a pod, and the guide's command says so", circumstances::used_up_quota).needs(&[Tool::Helm]),
-    scenario!(Hard, "chart-readme", "the README's installation, and the first offer of each refusal after it, keep the client's password and data", first_install::with_helm_4).needs(&[Tool::Helm]).within(600),
-    scenario!(Hard, "chart-readme-helm3", "the same with Helm 3", first_install::with_helm_3).needs(&[Tool::Helm3]).within(600),
     scenario!(Hard, "chart-open", "the upgrade of an open release stays open or is refused, and can be rolled back", open_release::with_helm).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-open-flux", "the same under Flux", open_release::under_flux).needs(&[Tool::Helm, Tool::Flux]).within(600),
     scenario!(Hard, "chart-open-argocd", "the same under Argo CD", open_release::under_argocd).needs(&[Tool::Helm, Tool::Argocd]).within(600),
@@ -124,7 +124,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         with_tls
     )
     .needs(&[Tool::Helm, Tool::CertManager, Tool::Versitygw])
-    .alone()
     .within(900),
     scenario!(
         Hard,
