@@ -32,6 +32,8 @@ use crate::pod::root_password::{PREVIOUS, read_password};
 
 /// The backoff after a login, if another one is unlikely to help.
 const LOGIN_BACKOFF: Duration = Duration::from_secs(5);
+/// The time that a busy member may need to hash each known password.
+const SLOWEST_LOGIN: Duration = Duration::from_secs(10);
 /// The number of unanswered requests that make a token suspect. Logging in after each would further slow a busy member.
 const SUSPECT: u32 = 3;
 
@@ -54,6 +56,8 @@ pub(super) struct Token {
     value: Mutex<Option<HeaderValue>>,
     /// The number of timeouts and broken connections since the last success.
     unanswered: AtomicU32,
+    /// When etcd last rejected the token, unless a request has succeeded since.
+    rejected_at: Mutex<Option<Instant>>,
     /// The last login that etcd accepted or rejected. The lock is held during a login.
     last: tokio::sync::Mutex<Option<Attempt>>,
 }
@@ -126,7 +130,14 @@ impl Session {
 
     /// Records that a request to `url` has succeeded.
     pub(super) fn trust(&self, url: &str) {
-        self.token(url).unanswered.store(0, Ordering::Relaxed);
+        let token = self.token(url);
+        token.unanswered.store(0, Ordering::Relaxed);
+        *lock(&token.rejected_at) = None;
+    }
+
+    /// Whether requests to `url` wait for a login, because it has just rejected the token.
+    pub(crate) fn awaits_login(&self, url: &str) -> bool {
+        lock(&self.token(url).rejected_at).is_some_and(|at| at.elapsed() < SLOWEST_LOGIN)
     }
 
     /// Replaces a suspect token in the background. It stays in use until then, because there may be no quorum.
@@ -140,6 +151,7 @@ impl Session {
 
     /// Replaces the token after `url` has rejected a request that was sent at `sent`.
     pub(super) async fn renew(self: &Arc<Self>, url: &str, sent: Instant) {
+        *lock(&self.token(url).rejected_at) = Some(Instant::now());
         _ = self.spawn_login(url, sent, true).await;
     }
 

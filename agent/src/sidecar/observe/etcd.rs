@@ -124,7 +124,16 @@ impl Observer {
                 members,
             })
         });
-        match status.await {
+        let mut status = status.await;
+        let awaits_login = self
+            .ctx
+            .etcd
+            .session()
+            .is_some_and(|session| session.awaits_login(&url));
+        if awaits_login && matches!(status, Some(Err(Unread::Silent))) {
+            status = Some(Err(Unread::Refused("invalid auth token".into())));
+        }
+        match status {
             // Skip this for a new learner: its other ports are slow too, and it has no outage to report.
             Some(Err(cause)) if !member.observed.is_new_learner(self.ctx.now()) => LocalEtcd {
                 status: Some(Err(cause)),

@@ -55,7 +55,8 @@ async fn cert_manager(cx: &Ctx) -> Result<()> {
     tls::issuer(cx).await?;
     let demo = cx.cluster("demo").with_tls();
     let mut manifest = demo.manifest(1);
-    manifest["spec"]["tls"] = json!({ "mode": "CertManager", "issuerRef": { "name": "ca" } });
+    manifest["spec"]["tls"] =
+        json!({ "mode": "CertManager", "issuerRef": { "name": "ca" }, "certificateDuration": "24h" });
     cx.kubectl.apply(&manifest).await?;
     demo.converged(1, secs(120)).await?;
     demo.put_data("before").await?;

@@ -41,7 +41,7 @@ async fn with_password(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("etcd").without_tls().with_password(&password);
     cluster.put_data("before").await?;
     save_and_lose(cx, &shell).await?;
-    shell.run("cp snapshots.yaml values.yaml").await?;
+    shell.run("cp snapshots.yaml etcd-values.yaml").await?;
     let restore = code(cx, PAGE, "startFromSnapshot: {")?;
     let offer = first_offer(&shell.refusal(&restore).await?)?;
     shell
