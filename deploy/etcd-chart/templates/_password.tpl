@@ -205,6 +205,8 @@ REFUSED: Every client that reaches etcd would have full access, because the valu
 {{- else if and $isUndecided (eq $access "open") }}
 REFUSED: Every client that reaches etcd would have full access, as in the running cluster. A password would lock out the clients that lack it (docs/guides/etcd-chart-password.md). To keep etcd open, add:
   --reset-then-reuse-values --set VALUES.auth.rbac.create=false    # with another tool than Helm, add this value to the former ones
+{{- else if and $isUndecided (eq (include "muster-etcd.keptTransport" .) "tls") }}
+{{- /* The refusal about the kept data has the only choice. */}}
 {{- else if $isUndecided }}
 REFUSED: Every client that reaches etcd would have full access. If the cluster exists, it needs its former values:
   {{ include "muster-etcd.offerValues" . }}

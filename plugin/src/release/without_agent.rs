@@ -37,7 +37,8 @@ fn from_warning(pod: &Pod, warning: &str) -> String {
     let volume = volumes.find(|volume| warning.contains(&format!("{:?}", volume.name)));
     match key.zip(volume).map(|(key, volume)| (key, secrets_with(volume, key))) {
         Some((key, secrets)) if !secrets.is_empty() => format!(
-            "the pod cannot start, because Secret {} has no key {key}: add that key, or name another Secret in the values",
+            "the pod cannot start, because Secret {} has no key {key}: upgrade with the right Secret in the values or, if this one \
+             is yours, add the key",
             secrets.join(" or ")
         ),
         _ => format!("its agent is not running, and the pod's last warning is: {warning}"),

@@ -114,9 +114,7 @@ async fn clean_up(cx: &Ctx, helm: &str) -> Result<()> {
         "helm upgrade etcd deploy/etcd-chart --reset-then-reuse-values --set replicaCount=0,auth.rbac.rootPassword=a";
     shell.refusal(refused).await?;
     shell.run(UNINSTALL).await?;
-    shell
-        .run(&code(cx, CHART_GUIDE, "made-for")?.replace("NAME", "etcd"))
-        .await?;
+    shell.run(&code(cx, CHART_GUIDE, "made-for")?).await?;
     until("nothing to be left", secs(30), async || {
         let kinds = "all,pvc,configmaps,secrets,serviceaccounts,roles,rolebindings,certificates,issuers";
         let left = cx.kubectl.run_line(&format!("get {kinds} -o name")).await?;

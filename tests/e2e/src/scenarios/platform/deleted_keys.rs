@@ -120,7 +120,7 @@ async fn in_chart(cx: &Ctx) -> Result<()> {
     let key = run_schedule(cx, "etcd-snapshotter", "once").await?;
 
     delete(&mut client).await?;
-    follow(cx, &shell, &format!("KEY={key}"), "helm get values").await?;
+    follow(cx, &shell, &format!("KEY={key}"), "helm install").await?;
     put_back(cx, &shell, &mut client, &expected).await
 }
 

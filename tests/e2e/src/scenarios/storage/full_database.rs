@@ -19,7 +19,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         small_volume
     ).within(900),
     scenario!(Hard, "log-fills-memory", "the same with a memory limit of 512Mi", little_memory).within(900),
-    scenario!(Hard, "volume-full", "large values fill a small volume: doctor names it and the cure, with which the member returns", full_volume).within(900),
+    scenario!(Hard, "volume-full", "large values fill small volumes: doctor names them and the cure, with which the members return", full_volume).within(900),
     scenario!(
         Hard,
         "live-data-deletions",
@@ -44,7 +44,7 @@ async fn small_volume(cx: &Ctx) -> Result<()> {
 async fn full_volume(cx: &Ctx) -> Result<()> {
     let (demo, plugin) = (cx.cluster("demo"), Plugin::new(cx)?);
     let storage = json!({ "size": "300Mi", "quota": "256Mi", "storageClassName": "sized" });
-    create(&demo, 1, &cx.version, json!({ "storage": storage })).await?;
+    create(&demo, 3, &cx.version, json!({ "storage": storage })).await?;
     let mut client = demo.client().await?;
     for _ in 0..OVERWRITES {
         if client.put("large", vec![b'x'; 800_000], None).await.is_err() {
@@ -55,14 +55,14 @@ async fn full_volume(cx: &Ctx) -> Result<()> {
         // An etcd that has started again fails at its next log file.
         _ = tokio::time::timeout(secs(2), client.put("large", vec![b'x'; 800_000], None)).await;
         let found = String::from_utf8(plugin.run("doctor demo").await?.stdout)?;
-        ensure!(found.contains("PVC data-demo-0, is full"), "{found}");
+        ensure!(found.contains("is full: raise spec.storage.size"), "{found}");
         Ok(found)
     })
     .await?;
     cx.note(&found);
     ensure!(!found.contains("etcdOptions") && !found.contains("memory"), "{found}");
     patch(&demo, &json!({ "storage": { "size": "2Gi" } })).await?;
-    accepts_writes(&demo, 1).await
+    accepts_writes(&demo, 3).await
 }
 
 async fn little_memory(cx: &Ctx) -> Result<()> {

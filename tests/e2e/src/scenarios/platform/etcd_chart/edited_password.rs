@@ -57,5 +57,6 @@ async fn run(cx: &Ctx, major: &str) -> Result<()> {
     shell.run(UPGRADE).await?;
     ensure!(shell.run(READ_PASSWORD).await? == "second", "the password has changed");
     ensure!(blamed.is_empty(), "{blamed:?}");
+    cluster.converged(3, secs(30)).await?;
     cluster.check_data("before").await
 }

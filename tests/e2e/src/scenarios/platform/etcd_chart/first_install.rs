@@ -90,8 +90,8 @@ async fn readme(cx: &Ctx, major: &str) -> Result<()> {
 async fn password(cx: &Ctx, major: &str) -> Result<()> {
     let shell = shell(cx, major).await?;
     let install = code(cx, PASSWORD_GUIDE, "helm install")?;
-    let clean_up = code(cx, CHART_GUIDE, "made-for")?.replace("NAME", "etcd");
-    over_a_strangers_secret(cx, &shell, &install.replace(" --wait", ""), &clean_up).await?;
+    let clean_up = code(cx, CHART_GUIDE, "made-for")?;
+    over_a_strangers_secret(cx, &shell, &install, &clean_up).await?;
 
     let notes = shell.run(&install).await?;
     ensure!(notes.contains("port 2380"), "{notes}");
@@ -129,6 +129,8 @@ async fn over_a_strangers_secret(cx: &Ctx, shell: &Shell<'_>, install: &str, cle
         .run("kubectl create secret generic etcd --from-literal=theirs=1")
         .await?;
     shell.refusal(install).await?;
+    let unguarded = "helm install etcd deploy/etcd-chart --set auth.rbac.existingSecret=etcd";
+    shell.run(unguarded).await?;
     let plugin = Plugin::new(cx)?;
     until("why to name the key", secs(90), async || {
         let why = plugin.tell("why etcd").await?;
