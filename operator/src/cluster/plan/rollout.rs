@@ -159,7 +159,7 @@ impl<'a> RolloutInput<'a> {
         let set = observed.set.as_ref();
         let of_seat = |name: &str| cluster.spec.names.seat_of_pod(name);
         let reported = || published.seats.iter().filter_map(|it| Some((of_seat(&it.name)?, it)));
-        let failures = [Reason::EtcdDoesNotStart, Reason::VolumeFull].map(Reason::name);
+        let failures = [Reason::EtcdDoesNotStart.name(), Reason::VolumeFull.name()];
         let without_start = reported().filter(|(_, it)| failures.contains(&it.reason.as_str()));
         let without_start = without_start.map(|(seat, _)| seat);
         let has_none = |phase| matches!(phase, SeatPhase::Waiting | SeatPhase::Refused | SeatPhase::Lost);
