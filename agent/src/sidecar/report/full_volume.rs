@@ -23,7 +23,8 @@ pub(super) fn message(ctx: &Context, member: &LocalMember) -> Option<String> {
         let limit = name_of(Setting::SizeLimit);
         format!("its ephemeral volume is full: free space on the node, or raise {limit}")
     } else {
-        let (pvc, size) = (ctx.names.claim(ctx.seat.0), name_of(Setting::VolumeSize));
+        let pvc = ctx.names.claim(ctx.seat.0);
+        let size = name_of(Setting::VolumeSize);
         format!("its volume, PVC {pvc}, is full: raise {size}")
     };
     match (has_room, &observed.launcher) {

@@ -84,7 +84,8 @@ impl Target<'_> {
         }
         let mut work = Vec::new();
         for (secret, user) in self.user_secrets().await? {
-            let (cas, source) = (&cas, issued_name(&names, &user));
+            let cas = &cas;
+            let source = issued_name(&names, &user);
             work.push(async move {
                 match self.own_secret(&secret).await? {
                     Some(secret) => self.extend(cas, &secret, Some(&user), &[source], now).await,

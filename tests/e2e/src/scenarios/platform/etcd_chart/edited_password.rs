@@ -27,7 +27,8 @@ async fn with_helm_3(cx: &Ctx) -> Result<()> {
 }
 
 async fn run(cx: &Ctx, major: &str) -> Result<()> {
-    let (shell, plugin) = (shell(cx, major).await?, Plugin::new(cx)?);
+    let shell = shell(cx, major).await?;
+    let plugin = Plugin::new(cx)?;
     shell
         .run("helm install etcd deploy/etcd-chart --wait --set auth.rbac.rootPassword=first")
         .await?;

@@ -62,7 +62,8 @@ pub(super) async fn take_first_offer(shell: &Shell<'_>, command: &str) -> Result
 }
 
 async fn readme(cx: &Ctx, major: &str) -> Result<()> {
-    let (shell, install) = (shell(cx, major).await?, after_build(cx, "make push")?);
+    let shell = shell(cx, major).await?;
+    let install = after_build(cx, "make push")?;
     shell.run(STRANGER).await?;
     shell.refusal(&install).await?;
     shell.run("kubectl get pvc theirs && helm uninstall etcd").await?;
