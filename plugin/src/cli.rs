@@ -110,42 +110,35 @@ fn parse(arguments: Vec<OsString>) -> Result<CommandLine, clap::Error> {
 pub(crate) async fn run() -> Result<i32> {
     let CommandLine { place, command } =
         parse(std::env::args_os().skip(1).collect()).unwrap_or_else(|error| error.exit());
-    if let PluginCommand::Completion { shell } = command {
-        let mut script = vec![];
-        clap_complete::generate(shell, &mut self::command(), "kubectl-muster", &mut script);
-        print(&String::from_utf8_lossy(&script))?;
-        return Ok(0);
-    }
-    if let PluginCommand::Complete { words } = command {
-        print(&complete::complete(&self::command(), &words).await)?;
-        return Ok(0);
-    }
-    if let PluginCommand::Usage(arguments) = command {
-        usage::run(&place, arguments).await?;
-        return Ok(0);
-    }
-    let kubernetes = place.connect().await?;
+    // Only the commands that await this need a kubeconfig.
+    let kubernetes = place.connect();
     match command {
-        PluginCommand::Status(arguments) => status::run(&kubernetes, &arguments).await?,
-        PluginCommand::Why(arguments) => why::run(&kubernetes, &arguments).await?,
-        PluginCommand::Events(arguments) => events::run(&kubernetes, &arguments).await?,
-        PluginCommand::Members(arguments) => members::run(&kubernetes, &arguments).await?,
-        PluginCommand::Etcdctl(arguments) => return etcdctl::run(&kubernetes, &arguments).await,
-        PluginCommand::PromoteLeader(arguments) => promote_leader::run(&kubernetes, &arguments).await?,
-        PluginCommand::Restart(arguments) => restart::run(&kubernetes, &arguments).await?,
-        PluginCommand::Replace(arguments) => replace::run(&kubernetes, &arguments).await?,
-        PluginCommand::Recover(arguments) => recover::run(&kubernetes, &arguments).await?,
-        PluginCommand::Hibernate(arguments) => hibernate::hibernate(&kubernetes, &arguments).await?,
-        PluginCommand::Wake(arguments) => hibernate::wake(&kubernetes, &arguments).await?,
-        PluginCommand::Snapshot(arguments) => snapshot::run(&kubernetes, &arguments).await?,
-        PluginCommand::Restore(arguments) => restore::run(&kubernetes, &arguments).await?,
-        PluginCommand::Backup(arguments) => backup::run(&kubernetes, &arguments).await?,
-        PluginCommand::Backups(arguments) => backups::run(&kubernetes, &arguments).await?,
-        PluginCommand::Rollback(arguments) => rollback::run(&kubernetes, &arguments).await?,
-        PluginCommand::Doctor(arguments) => return doctor::run(&kubernetes, &arguments).await,
-        PluginCommand::Report(arguments) => report::run(&kubernetes, &arguments).await?,
-        PluginCommand::Defrag(arguments) => defrag::run(&kubernetes, &arguments).await?,
-        PluginCommand::Completion { .. } | PluginCommand::Complete { .. } | PluginCommand::Usage(_) => {}
+        PluginCommand::Status(arguments) => status::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Why(arguments) => why::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Events(arguments) => events::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Members(arguments) => members::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Etcdctl(arguments) => return etcdctl::run(&kubernetes.await?, &arguments).await,
+        PluginCommand::PromoteLeader(arguments) => promote_leader::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Restart(arguments) => restart::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Replace(arguments) => replace::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Recover(arguments) => recover::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Hibernate(arguments) => hibernate::hibernate(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Wake(arguments) => hibernate::wake(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Snapshot(arguments) => snapshot::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Restore(arguments) => restore::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Backup(arguments) => backup::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Backups(arguments) => backups::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Rollback(arguments) => rollback::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Doctor(arguments) => return doctor::run(&kubernetes.await?, &arguments).await,
+        PluginCommand::Report(arguments) => report::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Defrag(arguments) => defrag::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Usage(arguments) => usage::run(&place, arguments).await?,
+        PluginCommand::Complete { words } => print(&complete::complete(&self::command(), &words).await)?,
+        PluginCommand::Completion { shell } => {
+            let mut script = vec![];
+            clap_complete::generate(shell, &mut self::command(), "kubectl-muster", &mut script);
+            print(&String::from_utf8_lossy(&script))?;
+        }
     }
     Ok(0)
 }

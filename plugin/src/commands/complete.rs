@@ -1,7 +1,7 @@
 //! `__complete`: shell completion. kubectl calls it through a program named `kubectl_complete-muster`. The output has
 //! one candidate per line, then a directive that says whether file names are candidates too.
 
-use clap::Command;
+use clap::{Arg, Command};
 use kube::ResourceExt;
 
 use crate::kubernetes::ConnectFlags;
@@ -65,11 +65,7 @@ fn candidates(command: &Command, words: &[String]) -> Candidates {
         }
     }
     if let Some(flag) = value_of {
-        let values = flag.get_possible_values();
-        return match flag.get_id().as_str() {
-            "kubeconfig" | "file" => Candidates::Files,
-            _ => Candidates::Words(values.iter().map(|value| value.get_name().to_owned()).collect()),
-        };
+        return values(flag);
     }
     let described = |name: String, about: Option<&clap::builder::StyledStr>| match about {
         Some(about) => format!("{name}\t{about}"),
@@ -88,19 +84,17 @@ fn candidates(command: &Command, words: &[String]) -> Candidates {
         let flags = flags.filter_map(|flag| Some(described(format!("--{}", flag.get_long()?), flag.get_help())));
         return Candidates::Words(flags.collect());
     }
-    match task
-        .get_positionals()
-        .nth(arguments)
-        .map(|argument| argument.get_id().as_str())
-    {
-        Some("name") => Candidates::Clusters,
-        Some("file") => Candidates::Files,
-        Some("shell") => Candidates::Words(
-            ["bash", "elvish", "fish", "powershell", "zsh"]
-                .map(str::to_owned)
-                .into(),
-        ),
-        _ => Candidates::Words(vec![]),
+    let argument = task.get_positionals().nth(arguments);
+    argument.map_or(Candidates::Words(vec![]), values)
+}
+
+/// The candidates for a positional argument, or for the value of a flag.
+fn values(argument: &Arg) -> Candidates {
+    let values = argument.get_possible_values();
+    match argument.get_id().as_str() {
+        "name" => Candidates::Clusters,
+        "kubeconfig" | "file" => Candidates::Files,
+        _ => Candidates::Words(values.iter().map(|value| value.get_name().to_owned()).collect()),
     }
 }
 
@@ -137,5 +131,7 @@ mod tests {
         assert!(has(&for_line("status db --w"), "--watch") && has(&for_line("status db --n"), "--namespace"));
         assert!(has(&for_line("status db -o "), "yaml"));
         assert_eq!(for_line("why db "), Candidates::Words(vec![]));
+        let shells = ["bash", "elvish", "fish", "powershell", "zsh"].map(str::to_owned);
+        assert_eq!(for_line("completion "), Candidates::Words(shells.into()));
     }
 }
