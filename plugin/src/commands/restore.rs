@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
+use http_body_util::Empty;
 use http_body_util::channel::{Channel, Sender};
-use http_body_util::combinators::BoxBody;
-use http_body_util::{BodyExt as _, Empty};
-use hyper::body::Bytes;
+use hyper::body::{Body, Bytes};
 use hyper::header::{CONTENT_LENGTH, HOST};
-use hyper::{Method, Request, StatusCode};
+use hyper::{Request, StatusCode};
 use k8s_openapi::jiff::Timestamp;
 use muster_api::protocol::names::SNAPSHOT_PORT;
 use muster_api::protocol::snapshot_source::{SOURCE_HEADER, SnapshotSource};
@@ -34,8 +33,6 @@ const PAUSE: Duration = Duration::from_secs(1);
 const ANSWER: Duration = Duration::from_secs(20);
 /// Maximum size of a response, which is a short message.
 const LONGEST: usize = 4096;
-
-type SeatRequestBody = BoxBody<Bytes, anyhow::Error>;
 
 /// Upload a snapshot file to bootstrap a new cluster
 ///
@@ -75,10 +72,13 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RestoreArguments) ->
         size,
         progress: TransferProgress::start(),
     };
+    let request = Request::put("/snapshot")
+        .header(HOST, name)
+        .header(CONTENT_LENGTH, size);
+    let request = request.header(SOURCE_HEADER, source.to_header()).body(body)?;
     let content = std::fs::File::open(file)?;
     let send = tokio::task::spawn_blocking(move || unpack(content, upload, options));
-    let request = ask_seat(kubernetes, name, Method::PUT, Some((size, &source)), body.boxed());
-    let (sent, answer) = tokio::join!(send, request);
+    let (sent, answer) = tokio::join!(send, ask_seat(kubernetes, name, request));
     match sent? {
         // The response says why the seat stopped reading.
         Ok(_) | Err(UnpackError::Write(_)) => {}
@@ -142,8 +142,8 @@ async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
             status.cluster_id.is_none(),
             "{name} is already bootstrapped, and a snapshot is never restored over existing data. Create a new EtcdCluster"
         );
-        let nothing = Empty::new().map_err(|never| match never {}).boxed();
-        let asked = tokio::time::timeout(ANSWER, ask_seat(kubernetes, name, Method::GET, None, nothing)).await;
+        let request = Request::get("/snapshot").header(HOST, name).body(Empty::new())?;
+        let asked = tokio::time::timeout(ANSWER, ask_seat(kubernetes, name, request)).await;
         if let Ok(Ok((StatusCode::OK, _))) = asked {
             return Ok(());
         }
@@ -163,27 +163,16 @@ async fn wait_for_seat(kubernetes: &ApiAccess, name: &str) -> Result<()> {
 }
 
 /// Sends a request to the first member's agent. Returns the response's status code and message.
-async fn ask_seat(
-    kubernetes: &ApiAccess,
-    name: &str,
-    method: Method,
-    snapshot: Option<(u64, &SnapshotSource)>,
-    body: SeatRequestBody,
-) -> Result<(StatusCode, String)> {
+async fn ask_seat<B>(kubernetes: &ApiAccess, name: &str, request: Request<B>) -> Result<(StatusCode, String)>
+where
+    B: Body<Data = Bytes, Error: Into<Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
+{
     let names = Names::new(name);
     let pod = pods(kubernetes, &names).await?.remove(&0);
     let pod = pod.with_context(|| format!("pod {name}-0 does not exist"))?;
     let mut connection = Connection::open(secured(kubernetes, &names, &pod, SNAPSHOT_PORT).await?).await?;
-    let mut request = Request::builder().method(method).uri("/snapshot").header(HOST, name);
-    if let Some((size, source)) = snapshot {
-        request = request
-            .header(CONTENT_LENGTH, size)
-            .header(SOURCE_HEADER, source.to_header());
-    }
-    let (response, pod) = (
-        connection.request(request.body(body)?, LONGEST).await,
-        format!("{name}-0"),
-    );
+    let response = connection.request(request, LONGEST).await;
+    let pod = names.pod(0);
     let response = response.map_err(|error| request_error(error, &pod, &pod))?;
     Ok((
         response.status(),

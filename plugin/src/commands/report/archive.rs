@@ -6,7 +6,6 @@ use anyhow::{Context as _, Result};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use k8s_openapi::jiff::Timestamp;
-use serde::Serialize;
 
 use super::redact::Redaction;
 use crate::new_file::NewFile;
@@ -52,27 +51,21 @@ impl Archive {
         added.context("cannot write the archive")
     }
 
-    /// Adds a value as YAML.
-    ///
-    /// # Errors
-    /// The archive cannot be written.
-    pub(super) fn value(&mut self, name: &str, value: &impl Serialize) -> Result<()> {
-        let text = serde_saphyr::to_string(value)?;
-        self.text(name, &text)
-    }
-
     /// Adds a text file, or records why its content could not be read.
     ///
     /// # Errors
     /// The archive cannot be written.
     pub(super) fn text_or_reason(&mut self, name: &str, text: Result<String>) -> Result<()> {
         match text {
-            Ok(text) => self.text(name, &text),
-            Err(error) => {
-                self.missing.push(format!("{name}: {error:#}"));
-                Ok(())
-            }
+            Ok(text) => self.text(name, &text)?,
+            Err(error) => self.note_missing(name, &error),
         }
+        Ok(())
+    }
+
+    /// Records why a part could not be read.
+    pub(super) fn note_missing(&mut self, name: &str, error: &anyhow::Error) {
+        self.missing.push(format!("{name}: {error:#}"));
     }
 
     /// The parts that could not be read, each with the reason.

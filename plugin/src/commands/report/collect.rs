@@ -51,18 +51,17 @@ pub(super) async fn collect(kubernetes: &ApiAccess, name: &str, archive: &mut Ar
         cluster(kubernetes, name).await?;
     }
     objects(kubernetes, &names, archive).await?;
-    let shown = look(kubernetes, name).await.map(|look| look.detail);
-    archive.text_or_reason(
-        "status.txt",
-        shown.as_ref().map(|shown| detail(shown, true, now)).map_err(again),
-    )?;
-    archive.text_or_reason(
-        "why.txt",
-        shown
-            .as_ref()
-            .map(|shown| explain(shown, &of_cluster(shown), &kubernetes.kubectl, now))
-            .map_err(again),
-    )?;
+    match look(kubernetes, name).await.map(|look| look.detail) {
+        Ok(shown) => {
+            archive.text("status.txt", &detail(&shown, true, now))?;
+            let why = explain(&shown, &of_cluster(&shown), &kubernetes.kubectl, now);
+            archive.text("why.txt", &why)?;
+        }
+        Err(error) => {
+            archive.note_missing("status.txt", &error);
+            archive.note_missing("why.txt", &error);
+        }
+    }
     let events = events::read(kubernetes, &names).await;
     let events = events.map(|events| events::text(&without_output(events), now));
     archive.text_or_reason("events.txt", events)?;
@@ -78,11 +77,6 @@ fn without_output(mut events: Vec<Event>) -> Vec<Event> {
         }
     }
     events
-}
-
-/// Copies an error that affects several parts of the report.
-fn again(error: &anyhow::Error) -> anyhow::Error {
-    anyhow::anyhow!("{error:#}")
 }
 
 /// Adds the cluster's objects, redacted.
@@ -112,12 +106,12 @@ async fn objects(kubernetes: &ApiAccess, names: &Names, archive: &mut Archive) -
                 archive.redaction.object(&mut objects);
                 read.push((file, objects));
             }
-            Err(error) => archive.text_or_reason(&file, Err(error))?,
+            Err(error) => archive.note_missing(&file, &error),
         }
     }
-    remember_secrets(kubernetes, &secrets, archive).await?;
+    remember_secrets(kubernetes, &secrets, archive).await;
     for (file, objects) in read {
-        archive.value(&file, &objects)?;
+        archive.text(&file, &serde_saphyr::to_string(&objects)?)?;
     }
     Ok(())
 }
@@ -146,7 +140,7 @@ fn mentioned(value: &Value, found: &mut BTreeSet<String>) {
 }
 
 /// Registers the values of Secrets for redaction. The Secrets themselves are never written.
-async fn remember_secrets(kubernetes: &ApiAccess, secrets: &BTreeSet<String>, archive: &mut Archive) -> Result<()> {
+async fn remember_secrets(kubernetes: &ApiAccess, secrets: &BTreeSet<String>, archive: &mut Archive) {
     let api = kubernetes.api::<Secret>();
     for name in secrets {
         let what = format!("read Secret {name}, so its values were not redacted from the logs");
@@ -158,10 +152,9 @@ async fn remember_secrets(kubernetes: &ApiAccess, secrets: &BTreeSet<String>, ar
                     archive.redaction.remember(json!(value).as_str().unwrap_or_default());
                 }
             }
-            Err(error) => archive.text_or_reason(&format!("Secret {name}"), Err(error))?,
+            Err(error) => archive.note_missing(&format!("Secret {name}"), &error),
         }
     }
-    Ok(())
 }
 
 /// The values of a Secret, without a user's name and endpoints, which the report has to show elsewhere.
