@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use futures::future::join_all;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt as _;
 use muster_api::HexId;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::kubernetes::ApiAccess;
 use crate::pod::etcdctl;
@@ -104,58 +106,39 @@ pub(crate) async fn figures(kubernetes: &ApiAccess, pod: &str) -> Result<Endpoin
 }
 
 /// Reads the status of the members in several pods concurrently. Each member has its own result.
-pub(crate) async fn all_figures<'a>(
-    kubernetes: &ApiAccess,
-    pods: impl IntoIterator<Item = &'a str>,
-) -> Vec<(String, Result<EndpointStatus>)> {
-    let ask = async |pod: &'a str| (pod.to_owned(), figures(kubernetes, pod).await);
-    join_all(pods.into_iter().map(ask)).await
+pub(crate) async fn all_figures(kubernetes: &ApiAccess, pods: &[&Pod]) -> Vec<(String, Result<EndpointStatus>)> {
+    let ask = async |pod: &&Pod| (pod.name_any(), figures(kubernetes, &pod.name_any()).await);
+    join_all(pods.iter().map(ask)).await
 }
 
-/// An entry of etcd's member list.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "camelCase")]
+/// An entry of etcd's member list. It is read from etcdctl's output, and written with the plugin's names.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ListedMember {
+    #[serde(rename(deserialize = "ID"), deserialize_with = "numeric_id")]
     pub(crate) id: HexId,
     /// The name of the member's pod. Empty until the member has started.
+    #[serde(default)]
     pub(crate) name: String,
+    #[serde(default, rename(deserialize = "isLearner"))]
     pub(crate) learner: bool,
-    #[serde(rename = "peerURLs")]
+    #[serde(default, rename = "peerURLs")]
     pub(crate) peer_urls: Vec<String>,
-    #[serde(rename = "clientURLs")]
+    #[serde(default, rename = "clientURLs")]
     pub(crate) client_urls: Vec<String>,
+}
+
+fn numeric_id<'de, D: Deserializer<'de>>(input: D) -> Result<HexId, D::Error> {
+    u64::deserialize(input).map(HexId)
 }
 
 #[derive(Debug, Deserialize)]
 struct MemberListAnswer {
-    members: Vec<MemberAnswer>,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct MemberAnswer {
-    #[serde(rename = "ID")]
-    id: u64,
-    #[serde(default)]
-    name: String,
-    #[serde(default)]
-    is_learner: bool,
-    #[serde(default, rename = "peerURLs")]
-    peer_urls: Vec<String>,
-    #[serde(default, rename = "clientURLs")]
-    client_urls: Vec<String>,
+    members: Vec<ListedMember>,
 }
 
 fn members_of(answer: &[u8]) -> Result<Vec<ListedMember>> {
     let answer: MemberListAnswer = serde_json::from_slice(answer).context("cannot parse the output of etcdctl")?;
-    let listed = answer.members.into_iter().map(|member| ListedMember {
-        id: HexId(member.id),
-        name: member.name,
-        learner: member.is_learner,
-        peer_urls: member.peer_urls,
-        client_urls: member.client_urls,
-    });
-    let mut members: Vec<_> = listed.collect();
+    let mut members = answer.members;
     members.sort_by(|a, b| (&a.name, a.id).cmp(&(&b.name, b.id)));
     Ok(members)
 }

@@ -71,21 +71,27 @@ pub(crate) struct LogProgress {
 /// # Errors
 /// There is no response within `limit`, or it lacks these metrics.
 pub(crate) async fn progress(kubernetes: &ApiAccess, pod: &str, limit: Duration) -> Result<LogProgress> {
-    let body = get(kubernetes, pod, METRICS_PORT, "/metrics", LONGEST_METRICS, limit).await?;
-    figures(&String::from_utf8_lossy(&body)).with_context(|| format!("{pod} does not report its Raft log position"))
-}
-
-fn figures(metrics: &str) -> Option<LogProgress> {
-    let figure = |name: &str| {
-        let mut values = metrics
-            .lines()
-            .filter_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
-        values.next()?.parse::<f64>().ok().map(|value| value as u64)
-    };
-    Some(LogProgress {
+    let page = metrics(kubernetes, pod, limit).await?;
+    let figure = |name| metric(&page, name).with_context(|| format!("{pod} does not report its Raft log position"));
+    Ok(LogProgress {
         entries: figure("etcd_server_proposals_applied_total")?,
         revision: figure("etcd_debugging_mvcc_current_revision")?,
     })
+}
+
+/// Fetches the page with a member's metrics.
+pub(crate) async fn metrics(kubernetes: &ApiAccess, pod: &str, limit: Duration) -> Result<String> {
+    let body = get(kubernetes, pod, METRICS_PORT, "/metrics", LONGEST_METRICS, limit).await?;
+    Ok(String::from_utf8_lossy(&body).into_owned())
+}
+
+/// The value of a metric without labels.
+pub(crate) fn metric(page: &str, name: &str) -> Option<u64> {
+    let mut values = page
+        .lines()
+        .filter_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
+    // Go writes large numbers with an exponent.
+    values.next()?.parse::<f64>().ok().map(|value| value as u64)
 }
 
 /// Sends a plaintext GET request, and returns the body of a successful response.
@@ -100,26 +106,22 @@ pub(crate) async fn get(
     longest: usize,
     limit: Duration,
 ) -> Result<Bytes> {
+    let listener = format!("port {port} of {pod}");
     let work = async {
         let mut connection = Connection::open(connect(kubernetes, pod, port).await?).await?;
         let request = Request::get(path).header("host", pod).body(Empty::<Bytes>::new())?;
         let response = connection.request(request, longest).await;
-        let response = response.map_err(|error| request_error(error, pod, &format!("port {port} of {pod}")))?;
+        let response = response.map_err(|error| request_error(error, pod, &listener))?;
         let (status, body) = (response.status(), response.into_body());
         if !status.is_success() {
             let text = String::from_utf8_lossy(&body);
             let cause = text.lines().next().map(|line| format!(": {line:.500}"));
-            bail!("port {port} of {pod} returned {status}{}", cause.unwrap_or_default());
+            bail!("{listener} returned {status}{}", cause.unwrap_or_default());
         }
         anyhow::Ok(body)
     };
     let answer = tokio::time::timeout(limit, work).await;
-    answer.unwrap_or_else(|_| {
-        Err(anyhow!(
-            "port {port} of {pod} did not respond within {} s",
-            limit.as_secs()
-        ))
-    })
+    answer.map_err(|_| anyhow!("{listener} did not respond within {} s", limit.as_secs()))?
 }
 
 /// Connects an etcd client to the member in a pod. It uses the agents' certificate, which is authorized for every
@@ -131,7 +133,11 @@ pub(crate) async fn etcd(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Re
     let name = pod.metadata.name.clone().context("the pod has no name")?;
     let mut endpoint = Endpoint::from_static("http://localhost");
     if has_tls(pod) {
-        let tls = certificates(kubernetes, names, pod).await?;
+        let [authority, certificate, key] = certificate_files(kubernetes, names, pod).await?;
+        let tls = TlsOptions::new()
+            .domain_name(names.server_name(&kubernetes.namespace))
+            .ca_certificate(Certificate::from_pem(authority))
+            .identity(Identity::from_pem(certificate, key));
         endpoint = Endpoint::from_static("https://localhost").tls_config(tls)?;
     }
     let login = login(kubernetes, pod).await?;
@@ -145,7 +151,7 @@ pub(crate) async fn etcd(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Re
         .initial_connection_window_size(WINDOW);
     let channel = tokio::time::timeout(CONNECT, channel.connect_with_connector(connector)).await;
     let channel = channel.context("cannot reach etcd: timed out")?;
-    let channel = channel.map_err(|error| anyhow!("cannot reach etcd: {}", innermost(&error)))?;
+    let channel = channel.map_err(|error| anyhow!("cannot reach etcd: {}", anyhow!(error).root_cause()))?;
     let client = Client::from_channel(Channel::Tonic(channel), login).await;
     client.context("cannot log in with the root password in the Secret. A new one reaches etcd within 2 min")
 }
@@ -168,14 +174,6 @@ pub(crate) async fn secured(kubernetes: &ApiAccess, names: &Names, pod: &Pod, po
     Ok(Box::new(
         stream.with_context(|| format!("{name} is not responding on port {port}"))?,
     ))
-}
-
-async fn certificates(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> Result<TlsOptions> {
-    let [authority, certificate, key] = certificate_files(kubernetes, names, pod).await?;
-    Ok(TlsOptions::new()
-        .domain_name(names.server_name(&kubernetes.namespace))
-        .ca_certificate(Certificate::from_pem(authority))
-        .identity(Identity::from_pem(certificate, key)))
 }
 
 /// The CA bundle, and the agents' certificate and key.
@@ -240,12 +238,4 @@ pub(crate) fn request_error(error: RequestError, pod: &str, listener: &str) -> a
         RequestError::NoResponse(error) => anyhow!(error).context(format!("{listener} is not responding")),
         RequestError::Body(error) => anyhow!("cannot read the response from {pod}: {error}"),
     }
-}
-
-fn innermost(error: &dyn std::error::Error) -> String {
-    let mut cause = error;
-    while let Some(inner) = cause.source() {
-        cause = inner;
-    }
-    cause.to_string()
 }

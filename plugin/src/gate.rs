@@ -17,8 +17,7 @@ use crate::objects::is_ready;
 /// The copies of the cluster's data, as far as `pvcs` shows them.
 pub(crate) fn copies(look: &ClusterLook, holders: Holders, pvcs: &BTreeMap<u32, PersistentVolumeClaim>) -> Copies {
     let pod = |pod: &Pod| {
-        let mut lines = look.detail.seats.iter().filter(|line| line.name == pod.name_any());
-        let figures = lines.find_map(|line| line.etcd.as_ref());
+        let figures = look.detail.seat(&pod.name_any()).and_then(|line| line.etcd.as_ref());
         PodFacts {
             uid: pod.uid().unwrap_or_default(),
             scheduled: pod.spec.as_ref().is_some_and(|spec| spec.node_name.is_some()),
@@ -42,7 +41,7 @@ pub(crate) fn copies(look: &ClusterLook, holders: Holders, pvcs: &BTreeMap<u32, 
         names: &look.names,
         status,
         ephemeral: look.cluster.spec.storage.ephemeral.is_some(),
-        replicas: u32::try_from(look.cluster.spec.size).unwrap_or_default(),
+        replicas: look.cluster.spec.seats(),
         holders,
         superseded: status.rollback.as_ref().is_some_and(|it| it.phase.is_under_way()),
         pods: look.pods.iter().map(|(seat, it)| (*seat, pod(it))).collect(),

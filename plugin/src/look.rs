@@ -66,11 +66,8 @@ pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLo
         .values()
         .filter_map(|pod| pod.spec.as_ref()?.node_name.clone())
         .collect();
-    let running = pods
-        .values()
-        .filter(|pod| has_etcd(pod))
-        .filter_map(|pod| pod.metadata.name.as_deref());
-    let (zones, figures) = tokio::join!(zones(kubernetes, nodes), all_figures(kubernetes, running));
+    let running: Vec<_> = pods.values().filter(|pod| has_etcd(pod)).collect();
+    let (zones, figures) = tokio::join!(zones(kubernetes, nodes), all_figures(kubernetes, &running));
     let figures = figures
         .into_iter()
         .map(|(pod, answer)| (pod, answer.map_err(|error| format!("{error:#}"))));

@@ -1,19 +1,21 @@
-//! Reads a cluster's Kubernetes objects.
+//! Reads and patches a cluster's Kubernetes objects.
 //!
 //! Only a few fields of the spec are decoded, so that the plugin can also inspect clusters of other releases.
 
 mod suggestion;
 
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 
 use anyhow::{Result, anyhow, bail};
+use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{Event, Pod};
+use k8s_openapi::api::core::v1::{Container, Event, PersistentVolumeClaim, Pod, PodCondition};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{ApiResource, DynamicObject, ListParams};
+use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams};
 use kube::core::object::Object;
-use kube::{Api, ResourceExt};
+use kube::{Api, Resource, ResourceExt};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::chart::is_of_chart;
 use muster_api::crd::compaction::EarlyCompaction;
@@ -21,7 +23,8 @@ use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::names::{CLUSTER_LABEL, selector_text};
 use muster_api::values::flags::limits::QUOTA;
 use muster_api::{EtcdCluster, EtcdClusterStatus, Names, quantity};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::kubernetes::{ApiAccess, ask, is_missing};
@@ -29,35 +32,28 @@ use crate::pod::ETCD;
 use crate::text::UNKNOWN;
 
 /// The fields of the spec that commands use.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
 pub(crate) struct SpecPart {
     /// Whether this stands for a release of the etcd chart, which has no EtcdCluster.
     #[serde(skip)]
     pub(crate) is_release: bool,
-    #[serde(default)]
     pub(crate) size: i32,
-    #[serde(default)]
     pub(crate) paused: bool,
     pub(crate) version: Option<String>,
     pub(crate) image: Option<String>,
-    #[serde(default)]
     pub(crate) etcd_options: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) early_compaction: Option<EarlyCompaction>,
-    #[serde(default)]
     pub(crate) storage: StoragePart,
     pub(crate) bootstrap: Option<BootstrapPart>,
     pub(crate) pod_template: Option<PodTemplatePart>,
     pub(crate) network: Option<NetworkPart>,
-    #[serde(default)]
     pub(crate) users: Vec<UserPart>,
-    #[serde(default, skip_serializing_if = "InheritedMetadata::is_empty")]
     pub(crate) inherited_metadata: InheritedMetadata,
 }
 
 /// The part of an entry of `spec.users` that commands use.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 pub(crate) struct UserPart {
     pub(crate) name: String,
     #[serde(default)]
@@ -65,7 +61,7 @@ pub(crate) struct UserPart {
 }
 
 /// A user's permission for a key or a prefix.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 pub(crate) struct PermissionPart {
     pub(crate) key: Option<String>,
     pub(crate) prefix: Option<String>,
@@ -80,6 +76,11 @@ impl PermissionPart {
 }
 
 impl SpecPart {
+    /// The number of wanted seats.
+    pub(crate) fn seats(&self) -> u32 {
+        u32::try_from(self.size).unwrap_or_default()
+    }
+
     /// etcd's space quota, in bytes.
     pub(crate) fn quota(&self) -> u64 {
         let field = self.storage.quota.as_deref().and_then(quantity);
@@ -88,26 +89,26 @@ impl SpecPart {
 }
 
 /// The part of `spec.network` that commands use.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct NetworkPart {
     pub(crate) http_port: Option<i32>,
 }
 
 /// The part of `spec.podTemplate` that commands use.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 pub(crate) struct PodTemplatePart {
     pub(crate) spread: Option<String>,
 }
 
 /// The part of `spec.bootstrap` that commands use.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 pub(crate) struct BootstrapPart {
     pub(crate) restore: Option<RestorePart>,
 }
 
 /// The part of `spec.bootstrap.restore` that commands use.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct RestorePart {
     pub(crate) backup_name: Option<String>,
@@ -116,14 +117,13 @@ pub(crate) struct RestorePart {
 }
 
 /// The part of `spec.storage` that commands use.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct StoragePart {
     pub(crate) size: Option<String>,
     pub(crate) quota: Option<String>,
     pub(crate) storage_class_name: Option<String>,
     /// Set if the data is deleted with the pods.
-    #[serde(default)]
     pub(crate) ephemeral: Option<Value>,
 }
 
@@ -135,6 +135,30 @@ pub(crate) fn resource() -> ApiResource {
     ApiResource::erase::<EtcdCluster>(&())
 }
 
+/// The API of the EtcdClusters in the namespace.
+pub(crate) fn cluster_api(kubernetes: &ApiAccess) -> Api<DynamicObject> {
+    Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource())
+}
+
+/// Lists all objects of a kind in the namespace.
+pub(crate) async fn list<K>(kubernetes: &ApiAccess) -> Result<Vec<K>>
+where
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + Debug + DeserializeOwned,
+{
+    let what = format!("list the {}s", K::kind(&()));
+    let listed = ask(&what, kubernetes.api::<K>().list(&ListParams::default())).await?;
+    Ok(listed.items)
+}
+
+/// Sends a merge patch. `what` completes the message "cannot …".
+pub(crate) async fn merge<K>(what: &str, api: Api<K>, name: &str, patch: Value) -> Result<()>
+where
+    K: Clone + Debug + DeserializeOwned,
+{
+    ask(what, api.patch(name, &PatchParams::default(), &Patch::Merge(patch))).await?;
+    Ok(())
+}
+
 /// Lists EtcdClusters, in the namespace or in all of them.
 ///
 /// # Errors
@@ -143,7 +167,7 @@ pub(crate) async fn clusters(kubernetes: &ApiAccess, everywhere: bool) -> Result
     let api: Api<DynamicObject> = if everywhere {
         Api::all_with(kubernetes.client.clone(), &resource())
     } else {
-        Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource())
+        cluster_api(kubernetes)
     };
     let listed = async {
         match api.list(&ListParams::default()).await {
@@ -160,16 +184,13 @@ pub(crate) async fn clusters(kubernetes: &ApiAccess, everywhere: bool) -> Result
 /// object does not hide all others.
 fn decoded(object: DynamicObject) -> Result<ClusterObject> {
     let mut value = serde_json::to_value(object)?;
-    if let Ok(cluster) = serde_json::from_value(value.clone()) {
-        return Ok(cluster);
-    }
     for (field, empty) in [("status", Value::Null), ("spec", json!({}))] {
-        value[field] = empty;
         if let Ok(cluster) = serde_json::from_value(value.clone()) {
             return Ok(cluster);
         }
+        value[field] = empty;
     }
-    Err(anyhow!("cannot decode an EtcdCluster returned by the API server"))
+    serde_json::from_value(value).map_err(|_| anyhow!("cannot decode an EtcdCluster returned by the API server"))
 }
 
 /// Reads one EtcdCluster.
@@ -177,7 +198,7 @@ fn decoded(object: DynamicObject) -> Result<ClusterObject> {
 /// # Errors
 /// It does not exist, or the API server refuses.
 pub(crate) async fn cluster(kubernetes: &ApiAccess, name: &str) -> Result<ClusterObject> {
-    let api: Api<DynamicObject> = Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource());
+    let api = cluster_api(kubernetes);
     if can_exist(name) {
         let found = ask(&format!("read the EtcdCluster {name}"), api.get_opt(name)).await;
         if let Ok(Some(found)) = found {
@@ -228,8 +249,7 @@ pub(crate) fn can_exist(name: &str) -> bool {
 
 /// The cluster that was probably meant. What the user may not list is left out.
 async fn suggest(kubernetes: &ApiAccess, typed: &str) -> Option<String> {
-    let (api, all) = (kubernetes.api::<EtcdBackupSchedule>(), ListParams::default());
-    let (found, schedules) = tokio::join!(clusters(kubernetes, false), ask("list the schedules", api.list(&all)));
+    let (found, schedules) = tokio::join!(clusters(kubernetes, false), list::<EtcdBackupSchedule>(kubernetes));
     let names: Vec<String> = found.unwrap_or_default().iter().map(ClusterObject::name_any).collect();
     let schedules = schedules.into_iter().flatten();
     let schedules: Vec<_> = schedules
@@ -245,6 +265,11 @@ async fn suggest(kubernetes: &ApiAccess, typed: &str) -> Option<String> {
 pub(crate) async fn stateful_set(kubernetes: &ApiAccess, names: &Names) -> Result<Option<StatefulSet>> {
     let api = kubernetes.api::<StatefulSet>();
     ask("read the StatefulSet", api.get_opt(names.stateful_set())).await
+}
+
+/// Reads a seat's PVC, if it has one.
+pub(crate) async fn pvc(kubernetes: &ApiAccess, names: &Names, seat: u32) -> Result<Option<PersistentVolumeClaim>> {
+    ask("read a PVC", kubernetes.api().get_opt(&names.claim(seat))).await
 }
 
 /// Lists the StatefulSets of clusters, in the namespace or in all of them.
@@ -321,9 +346,18 @@ pub(crate) async fn running_pods(kubernetes: &ApiAccess, names: &Names) -> Resul
 
 /// Whether the pod is ready and not terminating, so that Services route clients to it.
 pub(crate) fn is_ready(pod: &Pod) -> bool {
-    let conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
-    let mut ready = conditions.filter(|condition| condition.type_ == "Ready");
-    pod.metadata.deletion_timestamp.is_none() && ready.any(|condition| condition.status == "True")
+    pod.metadata.deletion_timestamp.is_none() && pod_condition(pod, "Ready", "True").is_some()
+}
+
+/// The pod's condition of this type, if it has this status.
+pub(crate) fn pod_condition<'a>(pod: &'a Pod, kind: &str, status: &str) -> Option<&'a PodCondition> {
+    let mut conditions = pod.status.as_ref()?.conditions.iter().flatten();
+    conditions.find(|condition| condition.type_ == kind && condition.status == status)
+}
+
+pub(crate) fn etcd_container(pod: &Pod) -> Option<&Container> {
+    let containers = &pod.spec.as_ref()?.containers;
+    containers.iter().find(|container| container.name == ETCD)
 }
 
 /// Whether the pod's etcd container is running.
@@ -338,11 +372,8 @@ pub(crate) fn has_etcd(pod: &Pod) -> bool {
 
 /// Whether etcd in the pod uses TLS, in which case the container's environment has etcdctl's certificates.
 pub(crate) fn has_tls(pod: &Pod) -> bool {
-    let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
-    let variables = containers
-        .filter(|container| container.name == ETCD)
-        .flat_map(|container| container.env.iter().flatten());
-    variables.into_iter().any(|variable| variable.name == "ETCDCTL_CACERT")
+    let variables = etcd_container(pod).and_then(|etcd| etcd.env.as_ref());
+    variables.is_some_and(|variables| variables.iter().any(|variable| variable.name == "ETCDCTL_CACERT"))
 }
 
 /// The state of a pod in one word, similar to the STATUS column of `kubectl get pods`.

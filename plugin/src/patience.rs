@@ -6,6 +6,7 @@ use anyhow::{Result, ensure};
 use tokio::time::Instant;
 
 use crate::output::tell;
+use crate::text::text_or;
 
 /// The interval at which a state that does not change is shown again.
 const REMINDER: Duration = Duration::from_secs(60);
@@ -50,11 +51,7 @@ impl Patience {
     }
 
     fn line(&mut self, state: &str, now: Instant) -> Result<Option<String>> {
-        let shown = if state.is_empty() {
-            "nothing is reported yet"
-        } else {
-            state
-        };
+        let shown = text_or(state, "nothing is reported yet");
         if state != self.state {
             state.clone_into(&mut self.state);
             (self.changed_at, self.shown_at) = (now, now);

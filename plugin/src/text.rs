@@ -28,26 +28,32 @@ fn width(text: &str) -> usize {
     anstream::adapter::strip_str(text).to_string().chars().count()
 }
 
-/// Aligns rows in columns, without trailing spaces. The first row is the header.
-pub(crate) fn table(rows: &[Vec<String>]) -> String {
-    let columns = rows.iter().map(Vec::len).max().unwrap_or_default();
-    let widest = |column: usize| {
-        rows.iter()
-            .filter_map(|row| row.get(column))
-            .map(|cell| width(cell))
-            .max()
-    };
-    let widths: Vec<_> = (0..columns).map(|column| widest(column).unwrap_or_default()).collect();
-    let mut text = String::new();
-    for row in rows {
-        let mut line = String::new();
-        for (cell, widest) in row.iter().zip(&widths) {
+/// A header and a line for each item, in aligned columns.
+pub(crate) struct Table<'a, T> {
+    items: &'a [T],
+    lines: Vec<String>,
+}
+
+impl<'a, T> Table<'a, T> {
+    pub(crate) fn of(items: &'a [T]) -> Self {
+        let lines = vec![String::new(); 1 + items.len()];
+        Self { items, lines }
+    }
+
+    /// Adds a column on the right.
+    pub(crate) fn column<C: ToString>(&mut self, heading: &str, cell: impl Fn(&'a T) -> C) {
+        let mut cells = vec![heading.to_owned()];
+        cells.extend(self.items.iter().map(|item| cell(item).to_string()));
+        let widest = cells.iter().map(|cell| width(cell)).max().unwrap_or_default();
+        for (line, cell) in self.lines.iter_mut().zip(&cells) {
             let _ = write!(line, "{cell}{}", " ".repeat(widest - width(cell) + 3));
         }
-        text.push_str(line.trim_end());
-        text.push('\n');
     }
-    text
+
+    /// The lines, without trailing spaces.
+    pub(crate) fn text(&self) -> String {
+        self.lines.iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
+    }
 }
 
 /// Wraps text at 100 columns, with `label` as a hanging indent. A kubectl command is never wrapped, so that it can be
@@ -86,9 +92,14 @@ fn unbreakable(text: &str) -> Vec<String> {
     pieces
 }
 
-/// A row of a table.
-pub(crate) fn row<const N: usize>(cells: [&str; N]) -> Vec<String> {
-    cells.map(str::to_owned).into()
+/// Formats a value, or `placeholder` if there is none.
+pub(crate) fn value_or(value: Option<impl ToString>, placeholder: &str) -> String {
+    value.map_or_else(|| placeholder.to_owned(), |value| value.to_string())
+}
+
+/// The text, or `placeholder` if it is empty.
+pub(crate) fn text_or<'a>(text: &'a str, placeholder: &'a str) -> &'a str {
+    if text.is_empty() { placeholder } else { text }
 }
 
 /// Writes a number of bytes with three digits at the most.
@@ -122,12 +133,11 @@ mod tests {
 
     #[test]
     fn colours_do_not_shift_columns() {
-        let rows = [
-            row(["A", "B"]),
-            vec![paint(BAD, "long"), String::new()],
-            row(["x", "y"]),
-        ];
-        let shown = anstream::adapter::strip_str(&table(&rows)).to_string();
+        let rows = [(paint(BAD, "long"), ""), ("x".to_owned(), "y")];
+        let mut table = Table::of(&rows);
+        table.column("A", |(first, _)| first);
+        table.column("B", |(_, second)| second);
+        let shown = anstream::adapter::strip_str(&table.text()).to_string();
         assert_eq!(shown, "A      B\nlong\nx      y\n");
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
-use kube::api::{ListParams, ObjectMeta, PostParams};
+use kube::api::{ObjectMeta, PostParams};
 use kube::{Api, ResourceExt};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::backup::{BackupPhase, EtcdBackup};
@@ -12,7 +12,7 @@ use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::protocol::names::{BACKUP_MANUAL, BACKUP_SCHEDULE};
 
 use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::cluster;
+use crate::objects::{cluster, list};
 use crate::output::{print, tell};
 use crate::patience::{LONGEST_JOB, Patience};
 use crate::text::bytes;
@@ -40,9 +40,7 @@ pub(crate) struct BackupArguments {
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupArguments) -> Result<()> {
     let name = &arguments.name;
     crate::objects::needs_operator(kubernetes, name).await?;
-    let schedules: Api<EtcdBackupSchedule> = kubernetes.api();
-    let all = ask("list the EtcdBackupSchedules", schedules.list(&ListParams::default())).await?;
-    let schedule = choose(all.items, name, arguments.schedule.as_deref())?;
+    let schedule = choose(list(kubernetes).await?, name, arguments.schedule.as_deref())?;
     // A user may be allowed to take backups without reading the EtcdCluster.
     let of_cluster = cluster(kubernetes, name).await.map(|it| it.spec.inherited_metadata);
     let backup = from_template(schedule, &of_cluster.unwrap_or_default());
@@ -92,21 +90,14 @@ fn from_template(schedule: EtcdBackupSchedule, of_cluster: &InheritedMetadata) -
 }
 
 /// Picks the cluster's schedule with the given name, or its only schedule.
-fn choose(all: Vec<EtcdBackupSchedule>, cluster: &str, named: Option<&str>) -> Result<EtcdBackupSchedule> {
-    let mut of_cluster: Vec<_> = all
-        .into_iter()
-        .filter(|schedule| schedule.spec.template.cluster_name == cluster)
-        .collect();
-    let names = of_cluster
-        .iter()
-        .map(ResourceExt::name_any)
-        .collect::<Vec<_>>()
-        .join(", ");
+fn choose(mut schedules: Vec<EtcdBackupSchedule>, cluster: &str, named: Option<&str>) -> Result<EtcdBackupSchedule> {
+    schedules.retain(|schedule| schedule.spec.template.cluster_name == cluster);
+    let names = Vec::from_iter(schedules.iter().map(ResourceExt::name_any)).join(", ");
     if let Some(named) = named {
-        let found = of_cluster.into_iter().find(|schedule| schedule.name_any() == named);
+        let found = schedules.into_iter().find(|schedule| schedule.name_any() == named);
         return found.with_context(|| format!("{cluster} has no EtcdBackupSchedule {named}. Its schedules: {names}"));
     }
-    match (of_cluster.pop(), of_cluster.is_empty()) {
+    match (schedules.pop(), schedules.is_empty()) {
         (Some(only), true) => Ok(only),
         (Some(_), false) => bail!("{cluster} has several schedules. Choose one with --schedule: {names}"),
         (None, _) => bail!(

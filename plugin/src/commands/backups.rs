@@ -6,7 +6,6 @@ use std::fmt::Write as _;
 use anyhow::Result;
 use clap::Args;
 use kube::ResourceExt as _;
-use kube::api::ListParams;
 use muster_api::catalog::Catalog;
 use muster_api::crd::backup::continuous::Continuous;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
@@ -14,10 +13,10 @@ use muster_api::crd::backup::{BackupPhase, BackupSnapshot, EtcdBackup, EtcdBacku
 use serde::Serialize;
 
 use crate::archiver::{LISTING, catalogs};
-use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::{can_exist, cluster};
+use crate::kubernetes::ApiAccess;
+use crate::objects::{can_exist, cluster, list};
 use crate::output::{Form, for_programs, print};
-use crate::text::{bytes, paragraph, row, table};
+use crate::text::{Table, bytes, paragraph, value_or};
 
 /// Show what can be restored: snapshots, continuous ranges and gaps
 ///
@@ -61,18 +60,15 @@ struct BackupLine {
 }
 
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupsArguments) -> Result<()> {
-    let (name, all) = (&arguments.name, ListParams::default());
-    let (backups, schedules) = (kubernetes.api::<EtcdBackup>(), kubernetes.api::<EtcdBackupSchedule>());
+    let name = &arguments.name;
     if !can_exist(name) {
         cluster(kubernetes, name).await?;
     }
     crate::objects::needs_operator(kubernetes, name).await?;
-    let (backups, schedules, answers) = tokio::try_join!(
-        ask("list the EtcdBackups", backups.list(&all)),
-        ask("list the EtcdBackupSchedules", schedules.list(&all)),
-        catalogs(kubernetes, name, LISTING),
-    )?;
-    let found = Inventory::new(name, backups.items, &schedules.items, answers);
+    let stores = catalogs(kubernetes, name, LISTING);
+    let (backups, schedules, answers) =
+        tokio::try_join!(list(kubernetes), list::<EtcdBackupSchedule>(kubernetes), stores)?;
+    let found = Inventory::new(name, backups, &schedules, answers);
     // The backups of a deleted cluster are shown, but a mistyped name is an error.
     if found.backups.is_empty() && found.catalogs.is_empty() && found.unavailable.is_empty() {
         cluster(kubernetes, name).await?;
@@ -115,17 +111,7 @@ impl Inventory {
     fn text(&self, cluster: &str) -> String {
         let mut text = format!("{cluster} has no EtcdBackups.\n");
         if !self.backups.is_empty() {
-            let head = row([
-                "ETCDBACKUP",
-                "PHASE",
-                "TAKEN AT",
-                "REVISION",
-                "SIZE",
-                "CLUSTER ID",
-                "NOTE",
-            ]);
-            let rows = [head].into_iter().chain(self.backups.iter().map(BackupLine::cells));
-            text = table(&rows.collect::<Vec<_>>());
+            text = table(&self.backups);
         }
         for (schedule, catalog) in &self.catalogs {
             let _ = write!(text, "\nIn the store of EtcdBackupSchedule {schedule}:\n\n{catalog}");
@@ -166,26 +152,25 @@ impl BackupLine {
             snapshot: status.snapshot,
         }
     }
+}
 
-    fn cells(&self) -> Vec<String> {
-        let mut cells = row([&self.name, self.phase.name()]);
-        if let Some(snapshot) = &self.snapshot {
-            let notes = [(snapshot.doubtful, "doubtful"), (snapshot.encrypted, "encrypted")];
-            let notes: Vec<_> = notes
-                .iter()
-                .filter(|(holds, _)| *holds)
-                .map(|(_, note)| *note)
-                .collect();
-            cells.extend([
-                snapshot.taken_at.clone(),
-                snapshot.revision.to_string(),
-                bytes(u64::try_from(snapshot.size).unwrap_or_default()),
-                snapshot.cluster_id.to_string(),
-                notes.join(", "),
-            ]);
-        }
-        cells
-    }
+fn table(backups: &[BackupLine]) -> String {
+    let fact =
+        |of: fn(&BackupSnapshot) -> String| move |line: &BackupLine| value_or(line.snapshot.as_ref().map(of), "");
+    let size = fact(|snapshot| bytes(u64::try_from(snapshot.size).unwrap_or_default()));
+    let notes = fact(|snapshot| {
+        let notes = [(snapshot.doubtful, "doubtful"), (snapshot.encrypted, "encrypted")];
+        Vec::from_iter(notes.iter().filter(|(holds, _)| *holds).map(|(_, note)| *note)).join(", ")
+    });
+    let mut table = Table::of(backups);
+    table.column("ETCDBACKUP", |line| &line.name);
+    table.column("PHASE", |line| line.phase.name());
+    table.column("TAKEN AT", fact(|snapshot| snapshot.taken_at.clone()));
+    table.column("REVISION", fact(|snapshot| snapshot.revision.to_string()));
+    table.column("SIZE", size);
+    table.column("CLUSTER ID", fact(|snapshot| snapshot.cluster_id.to_string()));
+    table.column("NOTE", notes);
+    table.text()
 }
 
 #[cfg(test)]

@@ -73,19 +73,17 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
             "cannot defragment {name}: {defect}. Upgrade etcd first, or pass --force to accept the risk"
         );
     }
-    for seat in look.detail.seats.iter().filter(|seat| !is_included(seat)) {
-        tell(&format!("{}: skipped, because it is not a ready voter", seat.name));
+    let mut left = vec![];
+    for seat in &look.detail.seats {
+        if is_included(seat) {
+            left.push(seat.name.clone());
+        } else {
+            tell(&format!("{}: skipped, because it is not a ready voter", seat.name));
+        }
     }
     if only.is_none() {
         warn_of_history(&look);
     }
-    let mut left: Vec<String> = look
-        .detail
-        .seats
-        .iter()
-        .filter(|seat| is_included(seat))
-        .map(|seat| seat.name.clone())
-        .collect();
     while !left.is_empty() {
         let stopped = |left: &[String]| format!("stopped before defragmenting {}", left.join(", "));
         let seat = defragment_next(kubernetes, &look, &left, only.is_some(), arguments.all)
@@ -105,7 +103,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &DefragArguments) -> 
 
 /// Warns if the restarts can fill the database. The automatic defragmentation would wait instead.
 fn warn_of_history(look: &ClusterLook) {
-    let members = look.detail.seats.iter().filter_map(|seat| seat.etcd.as_ref());
+    let members = look.detail.figures();
     let used = members.map(|member| member.database_bytes_in_use).max().unwrap_or(0);
     let restarts = moves_clients_first(look.detail.seats.len(), used, false);
     if restarts && let Some(risk) = postponed_compaction::risk(&look.cluster, used) {
@@ -149,11 +147,11 @@ fn is_worth_restart(member: &EndpointStatus) -> bool {
 
 /// The ready voters, if they are a quorum and the database is full. Waiting for the others would only keep writes refused.
 fn quorum_if_full(look: &ClusterLook) -> Option<Vec<String>> {
-    let (seats, status) = (&look.detail.seats, look.cluster.status.as_ref()?);
-    let alarms = raised(&Vec::from_iter(seats.iter().filter_map(|seat| seat.etcd.as_ref())));
+    let status = look.cluster.status.as_ref()?;
+    let alarms = raised(&Vec::from_iter(look.detail.figures()));
     let is_full = !alarms.is_empty() && alarms.iter().all(|alarm| alarm.kind == NOSPACE);
     let rolls_back = status.rollback.as_ref().is_some_and(|it| it.phase.is_under_way());
-    let names = seats.iter().map(|seat| seat.name.clone());
+    let names = look.detail.seats.iter().map(|seat| seat.name.clone());
     let ready = Vec::from_iter(names.filter(|name| serves(&look.detail, name)));
     let voters = status.members.iter().filter(|it| it.role != Role::Learner).count();
     (is_full && !rolls_back && 2 * ready.len() > voters).then_some(ready)
@@ -208,12 +206,12 @@ async fn defragment_next(
 
 /// The seat whose member should take over from the leader.
 pub(crate) fn successor(shown: &ClusterDetail) -> Option<String> {
-    let answers = || shown.seats.iter().filter_map(|seat| Some((seat, seat.etcd.as_ref()?)));
-    let (_, leader) = answers().find(|(_, figures)| figures.leads())?;
-    let voters = answers().filter(|(_, figures)| !figures.learner && figures.member_id != leader.member_id);
+    let leader = shown.figures().find(|figures| figures.leads())?;
+    let voters = shown.answering();
+    let voters = voters.filter(|(_, figures)| !figures.learner && figures.member_id != leader.member_id);
     let voters = voters.filter(|(seat, _)| shown.is_sound(&seat.name) != Some(false) && !seat.differs);
     // The members are read through the API server, too far apart in time for their indexes to show a small lag.
-    let furthest = answers().map(|(_, figures)| figures.raft_applied_index).max()?;
+    let furthest = shown.figures().map(|figures| figures.raft_applied_index).max()?;
     let candidates = voters.map(|(seat, figures)| Transferee {
         id: MemberId(figures.member_id.0),
         follows: figures.leader == leader.member_id,
@@ -226,7 +224,7 @@ pub(crate) fn successor(shown: &ClusterDetail) -> Option<String> {
         slow_disk: seat.slow_fsync_milliseconds.is_some(),
     });
     let chosen = transferee::choose(&candidates.collect::<Vec<_>>())?;
-    let (seat, _) = answers().find(|(_, figures)| figures.member_id.0 == chosen.0)?;
+    let (seat, _) = shown.answering().find(|(_, figures)| figures.member_id.0 == chosen.0)?;
     Some(seat.name.clone())
 }
 
@@ -277,7 +275,7 @@ pub(crate) fn ensure_spare(shown: &ClusterDetail, spared: &str, voters: &[String
 
 /// Whether the seat with this name has a ready voter that has caught up.
 pub(crate) fn serves(shown: &ClusterDetail, name: &str) -> bool {
-    shown.seats.iter().any(|seat| seat.name == name) && ensure_serving(shown, |seat| seat.name == name, true).is_ok()
+    shown.seat(name).is_some() && ensure_serving(shown, |seat| seat.name == name, true).is_ok()
 }
 
 fn ensure_serving(shown: &ClusterDetail, counts: impl Fn(&SeatLine) -> bool, may_be_unwanted: bool) -> Result<()> {

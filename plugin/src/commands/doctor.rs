@@ -16,12 +16,12 @@ use clap::Args;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use kube::api::ListParams;
 use kube::core::{Selector, SelectorExt as _};
 
 use self::checks::{Diagnosis, Examined, Severity, examine};
-use crate::kubernetes::{ApiAccess, ask};
+use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look};
+use crate::objects::list;
 use crate::output::{Form, for_programs, print};
 use crate::text::{BAD, GOOD, WARN, paint, paragraph};
 use crate::view::detail::ClusterDetail;
@@ -93,14 +93,13 @@ fn exit_code(found: &[Diagnosis]) -> i32 {
 
 /// The disruption budgets that select the cluster's pods.
 async fn budgets(kubernetes: &ApiAccess, look: &ClusterLook) -> Result<Vec<String>> {
-    let api = kubernetes.api::<PodDisruptionBudget>();
-    let budgets = ask("list the PodDisruptionBudgets", api.list(&ListParams::default())).await?;
+    let budgets: Vec<PodDisruptionBudget> = list(kubernetes).await?;
     let selects = |budget: &PodDisruptionBudget| {
         let selector = budget.spec.as_ref().and_then(|spec| spec.selector.clone());
         let selector = selector.and_then(|selector| Selector::try_from(selector).ok());
         selector.is_some_and(|selector| look.pods.values().any(|pod| selector.matches(pod.labels())))
     };
-    let selecting = budgets.items.iter().filter(|budget| selects(budget));
+    let selecting = budgets.iter().filter(|budget| selects(budget));
     Ok(selecting.map(ResourceExt::name_any).collect())
 }
 

@@ -13,7 +13,7 @@ use muster_api::Names;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::objects::{cluster, last_seen, pods};
 use crate::output::{Form, for_programs, print};
-use crate::text::{WARN, age, paint, row, table};
+use crate::text::{Table, WARN, age, paint};
 
 /// The kinds of objects whose Events are shown.
 const KINDS: [&str; 5] = [
@@ -64,7 +64,7 @@ pub(crate) async fn read(kubernetes: &ApiAccess, names: &Names) -> Result<Vec<Ev
     let mut seats: BTreeSet<_> = pods.keys().copied().collect();
     match cluster(kubernetes, names.cluster()).await {
         // Include wanted seats without a pod: their PVCs may have Events.
-        Ok(cluster) => seats.extend(0..u32::try_from(cluster.spec.size).unwrap_or_default()),
+        Ok(cluster) => seats.extend(0..cluster.spec.seats()),
         Err(error) if pods.is_empty() => return Err(error),
         Err(_) => {}
     }
@@ -75,11 +75,7 @@ pub(crate) async fn read(kubernetes: &ApiAccess, names: &Names) -> Result<Vec<Ev
         ask("list the Events", kubernetes.api::<Event>().list(&named)).await
     });
     let events = try_join_all(lists).await?.into_iter().flat_map(|list| list.items);
-    let ours = |event: &Event| {
-        KINDS
-            .iter()
-            .any(|kind| event.involved_object.kind.as_deref() == Some(kind))
-    };
+    let ours = |event: &Event| KINDS.contains(&event.involved_object.kind.as_deref().unwrap_or_default());
     let mut events: Vec<_> = events.filter(ours).collect();
     events.sort_by_key(last_seen);
     Ok(events)
@@ -91,23 +87,25 @@ fn is_warning(event: &Event) -> bool {
 
 /// Formats Events as a table.
 pub(crate) fn text(events: &[Event], now: Timestamp) -> String {
-    let mut rows = vec![row(["LAST SEEN", "TYPE", "REASON", "OBJECT", "MESSAGE"])];
-    rows.extend(events.iter().map(|event| {
-        let object = &event.involved_object;
-        let word = |text: &Option<String>| text.clone().unwrap_or_default();
+    let word = |text: &Option<String>| text.clone().unwrap_or_default();
+    let mut table = Table::of(events);
+    table.column("LAST SEEN", |event| age(last_seen(event), now));
+    table.column("TYPE", |event| {
         let kind = word(&event.type_);
+        if is_warning(event) { paint(WARN, &kind) } else { kind }
+    });
+    table.column("REASON", |event| word(&event.reason));
+    table.column("OBJECT", |event| {
+        let object = &event.involved_object;
+        format!("{}/{}", word(&object.kind).to_lowercase(), word(&object.name))
+    });
+    table.column("MESSAGE", |event| {
         let series = event.series.as_ref().and_then(|series| series.count);
         let times = event.count.or(series).filter(|count| *count > 1);
         let times = times.map(|count| format!(" (×{count})")).unwrap_or_default();
-        vec![
-            age(last_seen(event), now),
-            if is_warning(event) { paint(WARN, &kind) } else { kind },
-            word(&event.reason),
-            format!("{}/{}", word(&object.kind).to_lowercase(), word(&object.name)),
-            word(&event.message).replace('\n', " ") + &times,
-        ]
-    }));
-    table(&rows)
+        word(&event.message).replace('\n', " ") + &times
+    });
+    table.text()
 }
 
 #[cfg(test)]

@@ -2,14 +2,13 @@
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use kube::Api;
-use kube::api::{DynamicObject, Patch, PatchParams};
+use kube::ResourceExt as _;
 use muster_api::crd::conditions::VOLUME_TERMINATING;
 use muster_api::protocol::names::SIZE_BEFORE;
 use serde_json::{Value, json};
 
-use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::{ClusterObject, cluster, resource};
+use crate::kubernetes::ApiAccess;
+use crate::objects::{ClusterObject, cluster, cluster_api, merge};
 use crate::output::print;
 
 /// Stop all pods of a cluster and keep its data
@@ -72,10 +71,8 @@ pub(crate) async fn wake(kubernetes: &ApiAccess, arguments: &WakeArguments) -> R
         "{name} is not hibernated: its size is {}",
         before.spec.size
     );
-    let noted = before.metadata.annotations.iter().flatten();
-    let noted = noted
-        .filter(|(key, _)| *key == SIZE_BEFORE)
-        .find_map(|(_, size)| size.parse().ok().filter(|size| (1..=9).contains(size)));
+    let noted = before.annotations().get(SIZE_BEFORE);
+    let noted = noted.and_then(|size| size.parse().ok().filter(|size| (1..=9).contains(size)));
     let size = arguments.size.or(noted);
     let size = size.with_context(|| format!("the previous size of {name} was not recorded. Pass --size"))?;
     resize(kubernetes, &before, size, Value::Null).await?;
@@ -93,8 +90,6 @@ async fn resize(kubernetes: &ApiAccess, before: &ClusterObject, size: i32, noted
         "metadata": { "uid": before.metadata.uid, "annotations": { SIZE_BEFORE: noted } },
         "spec": { "size": size },
     });
-    let api: Api<DynamicObject> = Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource());
-    let (manner, patch) = (PatchParams::default(), Patch::Merge(&patch));
-    let patched = api.patch(name, &manner, &patch);
-    ask(&format!("change the size of {name}"), patched).await.map(drop)
+    let what = format!("change the size of {name}");
+    merge(&what, cluster_api(kubernetes), name, patch).await
 }

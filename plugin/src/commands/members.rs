@@ -10,7 +10,7 @@ use crate::etcd::{self, ListedMember};
 use crate::kubernetes::ApiAccess;
 use crate::objects::running_pods;
 use crate::output::{Form, for_programs, print};
-use crate::text::{row, table};
+use crate::text::{Table, text_or};
 
 /// Show etcd's member list
 #[derive(Debug, Args)]
@@ -41,9 +41,8 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &MembersArguments) ->
         let answers = tokio::join!(etcd::members(kubernetes, &name), etcd::figures(kubernetes, &name));
         match answers {
             (Ok(members), Ok(figures)) => {
-                let leads = |member: &ListedMember| member.id == figures.leader;
                 let lines = members.into_iter().map(|member| MemberLine {
-                    leader: leads(&member),
+                    leader: member.id == figures.leader,
                     member,
                 });
                 let lines: Vec<_> = lines.collect();
@@ -61,23 +60,17 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &MembersArguments) ->
 }
 
 fn text(members: &[MemberLine]) -> String {
-    let mut rows = vec![row(["ID", "NAME", "ROLE", "PEER URL", "CLIENT URL"])];
-    rows.extend(members.iter().map(|line| {
-        let MemberLine { member, leader } = line;
-        let role = match (leader, member.learner) {
-            (true, _) => "Leader",
-            (_, true) => "Learner",
-            _ => "Voter",
-        };
-        let name = if member.name.is_empty() {
-            "(not started)"
-        } else {
-            &member.name
-        };
-        let urls = [&member.peer_urls, &member.client_urls].map(|urls| urls.join(","));
-        row([&member.id.to_string(), name, role, &urls[0], &urls[1]])
-    }));
-    table(&rows)
+    let mut table = Table::of(members);
+    table.column("ID", |line| line.member.id);
+    table.column("NAME", |line| text_or(&line.member.name, "(not started)"));
+    table.column("ROLE", |line| match (line.leader, line.member.learner) {
+        (true, _) => "Leader",
+        (_, true) => "Learner",
+        _ => "Voter",
+    });
+    table.column("PEER URL", |line| line.member.peer_urls.join(","));
+    table.column("CLIENT URL", |line| line.member.client_urls.join(","));
+    table.text()
 }
 
 #[cfg(test)]

@@ -45,9 +45,8 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &PromoteLeaderArgumen
 /// # Errors
 /// No responding member is the leader.
 pub(crate) fn leader(look: &ClusterLook) -> Result<&SeatLine> {
-    let mut seats = look.detail.seats.iter();
-    let leader = seats.find(|seat| seat.etcd.as_ref().is_some_and(|figures| figures.leads()));
-    leader.with_context(|| {
+    let leader = look.detail.answering().find(|(_, figures)| figures.leads());
+    leader.map(|(seat, _)| seat).with_context(|| {
         let name = &look.names;
         let status = look.kubectl.muster(&format!("status {name}"));
         format!("none of the responding members of {name} is the leader. Check the members with {status}")
@@ -60,12 +59,7 @@ pub(crate) fn leader(look: &ClusterLook) -> Result<&SeatLine> {
 /// The member cannot become the leader, or etcd refuses.
 pub(crate) async fn hand_on(kubernetes: &ApiAccess, look: &ClusterLook, to: &str) -> Result<()> {
     let from = leader(look)?;
-    let target = look
-        .detail
-        .seats
-        .iter()
-        .find(|seat| seat.name == to)
-        .context("no such seat")?;
+    let target = look.detail.seat(to).context("no such seat")?;
     ensure!(
         target.disk_fault.is_none(),
         "{to} cannot become the leader: {}",

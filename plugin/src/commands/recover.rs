@@ -18,7 +18,7 @@ use crate::output::{print, tell};
 use crate::view::detail::ClusterDetail;
 
 mod backups;
-mod request;
+pub(super) mod request;
 mod survivors;
 
 /// Recover from a permanent loss of quorum, using one seat's data
@@ -128,7 +128,7 @@ async fn plan(kubernetes: &ApiAccess, arguments: &RecoverArguments, show: fn(&st
     let (name, look) = (&arguments.name, look(kubernetes, &arguments.name).await?);
     let serving = serving(&look.detail, look.cluster.spec.is_release, arguments.force)?;
     let volumes = survivors::read(kubernetes, &look).await;
-    let stored = request::read(kubernetes, &look).await?;
+    let stored = request::read(kubernetes, &look.names).await?;
     let record = &stored.record;
     show(&survivors::shown(&volumes))?;
     let chosen = match &arguments.from {

@@ -8,7 +8,6 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use muster_api::HexId;
 use muster_api::crd::status::Role;
 use muster_api::gate::{Act, Holders, Permits};
@@ -20,8 +19,9 @@ use super::why::seat_name;
 use crate::confirm::confirm;
 use crate::gate;
 use crate::kubectl::Kubectl;
-use crate::kubernetes::{ApiAccess, ask};
+use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look, look_until};
+use crate::objects::pvc;
 use crate::output::{print, tell};
 use crate::repairs;
 use crate::view::detail::ClusterDetail;
@@ -71,9 +71,8 @@ struct Plan {
 /// Checks that the cluster can afford to lose the seat's data and, temporarily, its member.
 async fn permit(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, way: &Way) -> Result<Permits> {
     let number = look.names.seat_of_pod(seat).context("no such seat")?;
-    let (api, name) = (kubernetes.api::<PersistentVolumeClaim>(), look.names.claim(number));
-    let pvcs = ask("read a PVC", api.get_opt(&name)).await?.map(|pvc| (number, pvc));
-    let pvcs = pvcs.into_iter().collect();
+    let found = pvc(kubernetes, &look.names, number).await?;
+    let pvcs = found.into_iter().map(|pvc| (number, pvc)).collect();
     if !gate::copies(look, Holders::Any, &pvcs).is_vacant(number) {
         ensure_spare(&look.detail, seat, &voters(look))?;
     }
@@ -199,7 +198,7 @@ async fn ask_first(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Resu
 
 /// Says so if the seat's volume has data that the other members lack.
 async fn warn_of_only_copy(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str) {
-    let differs = look.detail.seats.iter().any(|line| line.name == seat && line.differs);
+    let differs = look.detail.seat(seat).is_some_and(|line| line.differs);
     let what = match repairs::of_pod(kubernetes, seat).await {
         Some(repair) => repairs::describe(seat, &repair),
         None if differs => format!("The data of {seat} differs from the other members'."),
@@ -226,7 +225,7 @@ fn next_replacement(look: &ClusterLook, other: &str) -> String {
 }
 
 fn member_of(shown: &ClusterDetail, seat: &str) -> Option<HexId> {
-    shown.seats.iter().find(|line| line.name == seat)?.member_id
+    shown.seat(seat)?.member_id
 }
 
 /// Waits until the seat has another member than `before`, which serves. If the other members served then, all must serve.
@@ -274,7 +273,7 @@ async fn delete_seat(kubernetes: &ApiAccess, look: &ClusterLook, seat: &str, per
     // Kubernetes keeps a PVC that is in use until its pod has terminated.
     gate::delete(kubernetes, permits.pvc.as_ref()).await?;
     gate::delete(kubernetes, permits.pod.as_ref()).await?;
-    let line = look.detail.seats.iter().find(|line| line.name == seat);
+    let line = look.detail.seat(seat);
     if let Some(step) = line.and_then(|line| remaining_step(line, &look.kubectl)) {
         tell(&step);
     }

@@ -4,13 +4,12 @@ use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{Patch, PatchParams};
 use muster_api::Names;
 use muster_api::protocol::workload::RESTARTED_AT;
 use serde_json::json;
 
-use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::{belongs, cluster, stateful_set};
+use crate::kubernetes::ApiAccess;
+use crate::objects::{belongs, cluster, merge, stateful_set};
 use crate::output::print;
 
 /// Restart all pods of a cluster, one at a time, the leader last
@@ -46,10 +45,8 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RestartArguments) ->
         "metadata": { "uid": set.metadata.uid },
         "spec": { "template": { "metadata": { "annotations": restarted } } },
     });
-    let sets = kubernetes.api::<StatefulSet>();
-    let (manner, patch) = (PatchParams::default(), Patch::Merge(&patch));
-    let patched = sets.patch(name, &manner, &patch);
-    ask(&format!("patch StatefulSet {name}"), patched).await?;
+    let what = format!("patch StatefulSet {name}");
+    merge(&what, kubernetes.api::<StatefulSet>(), name, patch).await?;
     print(&format!(
         "The operator will restart the pods of {name} one at a time, the leader last.\nFollow the progress with {}.\n",
         kubernetes.kubectl.muster(&format!("status {name} --watch"))

@@ -9,9 +9,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, bail};
 use clap::Args;
 use etcd_client::{Client, GetOptions};
-use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
-use muster_api::{EtcdClusterStatus, Names, Reason};
+use muster_api::{Names, Reason};
 
 use self::file::SnapshotFile;
 use self::progress::TransferProgress;
@@ -49,43 +48,33 @@ pub(crate) struct SnapshotArguments {
 
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &SnapshotArguments) -> Result<()> {
     let mut file = SnapshotFile::create(&arguments.file)?;
-    let names = Names::new(&arguments.name);
-    let pod = source(kubernetes, &names).await?;
-    let mut client = forward::etcd(kubernetes, &names, &pod).await?;
+    let (pod, mut client) = connect(kubernetes, &Names::new(&arguments.name)).await?;
     let received = receive(&mut client, |part| file.push(part)).await;
     let size = received.and_then(|()| file.keep());
     let path = arguments.file.display();
     let size = size.with_context(|| format!("the snapshot failed, so {path} was not written"))?;
-    let (size, pod) = (bytes(size), pod.name_any());
-    print(&format!("{path}: {size} from {pod}, hash verified.\n"))
+    print(&format!("{path}: {} from {pod}, hash verified.\n", bytes(size)))
 }
 
-/// The pod to take the snapshot from.
-pub(super) async fn source(kubernetes: &ApiAccess, names: &Names) -> Result<Pod> {
+/// Chooses the pod to take the snapshot from. Returns its name, and a client of its member.
+pub(super) async fn connect(kubernetes: &ApiAccess, names: &Names) -> Result<(String, Client)> {
     let pods = running_pods(kubernetes, names).await?;
-    let named: Vec<_> = pods.iter().map(ResourceExt::name_any).collect();
-    let answers = all_figures(kubernetes, named.iter().map(String::as_str)).await;
+    let answers = all_figures(kubernetes, &Vec::from_iter(&pods)).await;
     // A snapshot must also work without the agents' reports.
     let cluster = any_cluster(kubernetes, names.cluster()).await.ok();
     let status = cluster.and_then(|cluster| cluster.status).unwrap_or_default();
     let unready = pods.iter().filter(|pod| !is_ready(pod)).map(ResourceExt::name_any);
+    // In an idle cluster, a pod with a hung disk stays ready.
+    let seats = status.seats.iter();
+    let hung = seats.filter(|seat| seat.reason == Reason::DiskStalled.name());
     let suspects = Suspects {
         differing: status.differing_seats(),
-        slow: unready.chain(with_hung_disks(&status)).collect(),
+        slow: unready.chain(hung.map(|seat| seat.name.clone())).collect(),
     };
     let chosen = choose(names, answers, &suspects, &kubernetes.kubectl)?;
-    let mut pods = pods.into_iter();
-    pods.find(|pod| pod.name_any() == chosen)
-        .context("the pod no longer exists")
-}
-
-/// The pods whose agents report a hung disk. In an idle cluster they stay ready.
-fn with_hung_disks(status: &EtcdClusterStatus) -> Vec<String> {
-    let seats = status.seats.iter();
-    seats
-        .filter(|seat| seat.reason == Reason::DiskStalled.name())
-        .map(|seat| seat.name.clone())
-        .collect()
+    let pod = pods.iter().find(|pod| pod.name_any() == chosen);
+    let client = forward::etcd(kubernetes, names, pod.context("the pod no longer exists")?).await?;
+    Ok((chosen, client))
 }
 
 /// The pods that respond, but are a last resort.

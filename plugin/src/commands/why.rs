@@ -43,13 +43,10 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &WhyArguments) -> Res
     let look = look(kubernetes, &arguments.name).await?;
     if look.cluster.spec.is_release {
         // The advice is for the operator's users, and the status has the agents' messages.
-        let status = || crate::view::detail::detail(&look.detail, false, k8s_openapi::jiff::Timestamp::now());
+        let status = || crate::view::detail::detail(&look.detail, false, Timestamp::now());
         return print(&for_programs(arguments.output, &look.detail)?.unwrap_or_else(status));
     }
-    let wanted = match &arguments.seat {
-        Some(seat) => Some(seat_name(&look, seat)?),
-        None => None,
-    };
+    let wanted = arguments.seat.as_ref().map(|seat| seat_name(&look, seat)).transpose()?;
     let seats = look.detail.seats.iter();
     let seats = seats.filter(|seat| wanted.as_ref().is_none_or(|wanted| seat.name == *wanted));
     let seats = join_all(seats.map(|seat| state(kubernetes, seat, &look.detail.seats))).await;

@@ -12,7 +12,7 @@ use muster_api::protocol::workload;
 use serde::Serialize;
 
 use crate::objects::ClusterObject;
-use crate::text::{BAD, UNKNOWN, age, duration, paint, row, table};
+use crate::text::{BAD, Table, UNKNOWN, age, duration, paint, value_or};
 use crate::view::conditions::phase_style;
 
 /// A cluster as its EtcdCluster describes it.
@@ -96,45 +96,25 @@ impl ClusterLine {
 
 /// Formats clusters as a table.
 pub(crate) fn overview(clusters: &[ClusterLine], everywhere: bool, wide: bool, now: Timestamp) -> String {
-    let or_none = |value: &Option<String>| value.clone().unwrap_or_else(|| "-".into());
-    let mut rows = vec![row([
-        "NAME", "SIZE", "READY", "LEADER", "VERSION", "STATUS", "REASON", "AGE",
-    ])];
-    rows.extend(clusters.iter().map(|cluster| {
-        vec![
-            cluster.name.clone(),
-            cluster.size.to_string(),
-            cluster.ready.to_string(),
-            or_none(&cluster.leader),
-            or_none(&cluster.version),
-            cluster.coloured_phase(),
-            or_none(&cluster.reason),
-            age(cluster.created, now),
-        ]
-    }));
-    if wide {
-        let added = [row(["TARGET", "LAST BACKUP", "CERTIFICATES", "CLUSTER ID"])];
-        let added = added.into_iter().chain(clusters.iter().map(|cluster| {
-            vec![
-                or_none(&cluster.target_version),
-                cluster.backup_age(now),
-                cluster.certificates(now),
-                or_none(&cluster.cluster_id.map(|id| id.to_string())),
-            ]
-        }));
-        for (row, more) in rows.iter_mut().zip(added) {
-            row.extend(more);
-        }
-    }
+    let mut table = Table::of(clusters);
     if everywhere {
-        let namespaces = ["NAMESPACE"]
-            .into_iter()
-            .chain(clusters.iter().map(|cluster| cluster.namespace.as_str()));
-        for (row, namespace) in rows.iter_mut().zip(namespaces) {
-            row.insert(0, namespace.to_owned());
-        }
+        table.column("NAMESPACE", |cluster| &cluster.namespace);
     }
-    table(&rows)
+    table.column("NAME", |cluster| &cluster.name);
+    table.column("SIZE", |cluster| cluster.size);
+    table.column("READY", |cluster| cluster.ready);
+    table.column("LEADER", |cluster| cluster.leader.as_deref().unwrap_or("-"));
+    table.column("VERSION", |cluster| cluster.version.as_deref().unwrap_or("-"));
+    table.column("STATUS", ClusterLine::coloured_phase);
+    table.column("REASON", |cluster| cluster.reason.as_deref().unwrap_or("-"));
+    table.column("AGE", |cluster| age(cluster.created, now));
+    if wide {
+        table.column("TARGET", |cluster| cluster.target_version.as_deref().unwrap_or("-"));
+        table.column("LAST BACKUP", |cluster| cluster.backup_age(now));
+        table.column("CERTIFICATES", |cluster| cluster.certificates(now));
+        table.column("CLUSTER ID", |cluster| value_or(cluster.cluster_id, "-"));
+    }
+    table.text()
 }
 
 #[cfg(test)]

@@ -17,7 +17,10 @@ use super::conditions::{holds, is_complaint, style};
 use super::messages::{Line, Printed, SEE_ABOVE, grouped, split};
 use super::seat::SeatLine;
 use super::users::users;
-use crate::text::{BAD, GOOD, HEAD, UNKNOWN, WARN, age, bytes, duration, paint, percent, row, table};
+use crate::etcd::EndpointStatus;
+use crate::failure_modes::{Subject, about};
+use crate::kubectl::Kubectl;
+use crate::text::{BAD, GOOD, HEAD, Table, UNKNOWN, WARN, age, bytes, duration, paint, percent, value_or};
 
 /// The details of a cluster.
 #[derive(Debug, Clone, Serialize)]
@@ -52,15 +55,9 @@ pub(crate) fn detail(shown: &ClusterDetail, wide: bool, now: Timestamp) -> Strin
 }
 
 fn head(cluster: &ClusterLine, now: Timestamp) -> String {
-    let ClusterLine {
-        namespace,
-        name,
-        size,
-        ready,
-        ..
-    } = cluster;
-    let title = paint(HEAD, &format!("{namespace}/{name}"));
-    let mut text = format!("{title}: {}, {ready} of {size} ready", cluster.coloured_phase());
+    let title = paint(HEAD, &format!("{}/{}", cluster.namespace, cluster.name));
+    let phase = cluster.coloured_phase();
+    let mut text = format!("{title}: {phase}, {} of {} ready", cluster.ready, cluster.size);
     if let Some(reason) = &cluster.reason
         && cluster.reason != cluster.phase
     {
@@ -110,58 +107,34 @@ fn endpoints(endpoints: &Endpoints) -> String {
         ("Client Secret", endpoints.secret_name.clone().unwrap_or_default()),
     ];
     let known = lines.iter().filter(|(_, value)| !value.is_empty());
-    known
-        .map(|(label, value)| format!("{label}: {value}\n"))
-        .collect::<Vec<_>>()
-        .concat()
+    known.map(|(label, value)| format!("{label}: {value}\n")).collect()
 }
 
 fn seat_table(seats: &[SeatLine], wide: bool) -> String {
-    let mut head = row([
-        "SEAT",
-        "POD",
-        "PHASE",
-        "ROLE",
-        "MEMBER ID",
-        "VERSION",
-        "NODE",
-        "ZONE",
-        "DATABASE",
-        "IN USE",
-        "LAG",
-    ]);
+    // Show "-" for a pod that was not queried, and "?" for one that did not respond.
+    let missing = |seat: &SeatLine| if seat.unanswered.is_some() { UNKNOWN } else { "-" };
+    let figure =
+        |of: fn(&EndpointStatus) -> String| move |seat: &SeatLine| value_or(seat.etcd.as_ref().map(of), missing(seat));
+    let pod = |seat: &SeatLine| paint(if seat.pod == "Ready" { GOOD } else { WARN }, &seat.pod);
+    let in_use = figure(|figures| percent(figures.database_bytes_in_use, figures.database_bytes));
+    let mut table = Table::of(seats);
+    table.column("SEAT", |seat| &seat.name);
+    table.column("POD", pod);
+    table.column("PHASE", |seat| &seat.phase);
+    table.column("ROLE", |seat| seat.role.unwrap_or("-"));
+    table.column("MEMBER ID", |seat| value_or(seat.member_id, "-"));
+    table.column("VERSION", |seat| seat.version.as_deref().unwrap_or("-"));
+    table.column("NODE", |seat| seat.node.as_deref().unwrap_or("-"));
+    table.column("ZONE", |seat| seat.zone.as_deref().unwrap_or("-"));
+    table.column("DATABASE", figure(|figures| bytes(figures.database_bytes)));
+    table.column("IN USE", in_use);
+    table.column("LAG", |seat| value_or(seat.lag, missing(seat)));
     if wide {
-        head.extend(row(["RAFT INDEX", "TERM", "AGENT"]));
+        table.column("RAFT INDEX", figure(|figures| figures.raft_index.to_string()));
+        table.column("TERM", figure(|figures| figures.raft_term.to_string()));
+        table.column("AGENT", |seat| seat.agent_version.as_deref().unwrap_or("-"));
     }
-    let rows = seats.iter().map(|seat| {
-        let or_none = |value: Option<String>| value.unwrap_or_else(|| "-".into());
-        // Show "-" for a pod that was not queried, and "?" for one that did not respond.
-        let missing = if seat.unanswered.is_some() { UNKNOWN } else { "-" };
-        let figure =
-            |of: &dyn Fn(&crate::etcd::EndpointStatus) -> String| seat.etcd.as_ref().map_or(missing.into(), of);
-        let mut cells = vec![
-            seat.name.clone(),
-            paint(if seat.pod == "Ready" { GOOD } else { WARN }, &seat.pod),
-            seat.phase.clone(),
-            or_none(seat.role.map(str::to_owned)),
-            or_none(seat.member_id.map(|id| id.to_string())),
-            or_none(seat.version.clone()),
-            or_none(seat.node.clone()),
-            or_none(seat.zone.clone()),
-            figure(&|figures| bytes(figures.database_bytes)),
-            figure(&|figures| percent(figures.database_bytes_in_use, figures.database_bytes)),
-            seat.lag.map_or(missing.into(), |lag| lag.to_string()),
-        ];
-        if wide {
-            cells.extend([
-                figure(&|figures| figures.raft_index.to_string()),
-                figure(&|figures| figures.raft_term.to_string()),
-                or_none(seat.agent_version.clone()),
-            ]);
-        }
-        cells
-    });
-    table(&[head].into_iter().chain(rows).collect::<Vec<_>>())
+    table.text()
 }
 
 /// The agents' messages, and the errors of the members that did not respond.
@@ -192,35 +165,55 @@ fn sentences(seats: &[SeatLine], wide: bool, printed: &mut Printed, now: Timesta
 
 /// The conditions, each with the part of its message that has not been printed yet.
 fn condition_table(conditions: &[&Condition], seats: &[SeatLine], printed: &mut Printed, now: Timestamp) -> String {
-    let mut rows = vec![row(["CONDITION", "STATUS", "SINCE", "REASON", "MESSAGE"])];
+    let mut rows = vec![];
     for condition in conditions {
         let mut lines = grouped(&printed.add(split(&condition.message, seats))).into_iter();
         let repeated = if condition.message.is_empty() { "" } else { SEE_ABOVE };
-        rows.push(vec![
+        let cells = [
             condition.type_.clone(),
             paint(style(condition), &condition.status),
             age(Some(condition.last_transition_time.0), now),
             condition.reason.clone(),
-            lines.next().unwrap_or_else(|| repeated.to_owned()),
-        ]);
-        rows.extend(lines.map(|line| row(["", "", "", "", &line])));
+        ];
+        rows.push((cells, lines.next().unwrap_or_else(|| repeated.to_owned())));
+        rows.extend(lines.map(|line| (Default::default(), line)));
     }
-    table(&rows)
+    let mut table = Table::of(&rows);
+    for (at, heading) in ["CONDITION", "STATUS", "SINCE", "REASON"].into_iter().enumerate() {
+        table.column(heading, |(cells, _)| &cells[at]);
+    }
+    table.column("MESSAGE", |(_, line)| line);
+    table.text()
 }
 
 impl ClusterDetail {
+    pub(crate) fn seat(&self, name: &str) -> Option<&SeatLine> {
+        self.seats.iter().find(|seat| seat.name == name)
+    }
+
+    /// The seats whose members responded, each with the response.
+    pub(crate) fn answering(&self) -> impl Iterator<Item = (&SeatLine, &EndpointStatus)> {
+        self.seats.iter().filter_map(|seat| Some((seat, seat.etcd.as_ref()?)))
+    }
+
+    /// The responses of the members.
+    pub(crate) fn figures(&self) -> impl Iterator<Item = &EndpointStatus> {
+        self.answering().map(|(_, figures)| figures)
+    }
+
     /// While a `CORRUPT` alarm is raised, whether the seat's member follows a leader and only others are at fault.
     pub(crate) fn is_sound(&self, seat: &str) -> Option<bool> {
-        let members: Vec<_> = self.seats.iter().filter_map(|it| it.etcd.as_ref()).collect();
-        let Some(corrupt) = crate::alarm::corrupt(&members) else {
+        let Some(corrupt) = crate::alarm::corrupt(&Vec::from_iter(self.figures())) else {
             return Some(false);
         };
-        let own = self
-            .seats
-            .iter()
-            .find(|it| it.name == seat)
-            .and_then(|it| it.etcd.as_ref());
-        (!corrupt.is_empty()).then(|| own.is_some_and(|it| it.leader.0 != 0 && !corrupt.contains(&it.member_id)))
+        let own = self.seat(seat).and_then(|seat| seat.etcd.as_ref());
+        (!corrupt.is_empty()).then(|| own.is_some_and(|own| own.leader.0 != 0 && !corrupt.contains(&own.member_id)))
+    }
+
+    /// What the failure mode of `reason` tells the user to do in this cluster.
+    pub(crate) fn advice(&self, kubectl: &Kubectl, reason: Reason, pod: Option<&str>) -> Option<String> {
+        let cluster = &self.cluster.name;
+        Some(Subject { kubectl, cluster, pod }.advice(&about(reason)?.action))
     }
 }
 

@@ -4,7 +4,6 @@ use muster_api::Reason;
 use muster_api::protocol::rollback::order::RollbackPhase;
 
 use super::detail::ClusterDetail;
-use crate::failure_modes::{Subject, about};
 use crate::kubectl::Kubectl;
 
 /// The most users that get a notice each.
@@ -17,30 +16,22 @@ pub(crate) struct Notice {
 }
 
 pub(crate) fn notices(shown: &ClusterDetail, kubectl: &Kubectl) -> Vec<Notice> {
-    let rollback = shown.cluster.rollback.iter();
-    let rollback = rollback.filter(|it| it.phase == RollbackPhase::Failed);
-    let rollback = rollback.map(|it| {
-        (
-            Reason::RollbackFailed,
-            format!("The last rollback failed: {}", it.message),
-        )
-    });
-    let users = shown.users.iter();
-    let users = users.filter(|user| !user.ready && user.reason != Reason::UserPending.name());
-    let users = users.map(|it| {
-        (
-            Reason::UserRefused,
-            format!("User {} is not ready: {}", it.name, it.message),
-        )
-    });
-    let subject = Subject {
-        kubectl,
-        cluster: &shown.cluster.name,
-        pod: None,
-    };
-    let notice = |(reason, message)| {
-        let advice = subject.advice(&about(reason)?.action);
+    let notice = |reason, message| {
+        let advice = shown.advice(kubectl, reason, None)?;
         Some(Notice { message, advice })
     };
-    rollback.chain(users.take(MOST_USERS)).filter_map(notice).collect()
+    let mut notices = vec![];
+    if let Some(rollback) = &shown.cluster.rollback
+        && rollback.phase == RollbackPhase::Failed
+    {
+        let message = format!("The last rollback failed: {}", rollback.message);
+        notices.extend(notice(Reason::RollbackFailed, message));
+    }
+    let users = shown.users.iter();
+    let users = users.filter(|user| !user.ready && user.reason != Reason::UserPending.name());
+    for user in users.take(MOST_USERS) {
+        let message = format!("User {} is not ready: {}", user.name, user.message);
+        notices.extend(notice(Reason::UserRefused, message));
+    }
+    notices
 }

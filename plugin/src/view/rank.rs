@@ -3,12 +3,11 @@
 use muster_api::Reason as R;
 use muster_api::crd::conditions::{RECONCILING, STALLED};
 use muster_api::crd::status::SeatPhase;
-use muster_api::crd::zones::SharedZone;
 use muster_api::reasons::Kind;
 
 use super::conditions::TROUBLES;
 use super::messages::Line;
-use super::seat::SeatLine;
+use super::seat::{SeatLine, shared_zone};
 use super::wait::Waiting;
 use crate::failure_modes::reason;
 
@@ -57,11 +56,7 @@ pub(crate) fn affected_pod<'a>(reason: R, lines: &'a [Line], seats: &'a [SeatLin
         return seats.iter().rfind(shares).map(|seat| seat.name.as_str());
     }
     if reason == R::MembersShareZone {
-        let placed = seats
-            .iter()
-            .filter_map(|seat| Some((seat.name.as_str(), seat.zone.as_deref()?)))
-            .filter(|(_, zone)| !zone.is_empty());
-        return SharedZone::find(seats.len().try_into().ok()?, &Vec::from_iter(placed))?.pod_to_move();
+        return shared_zone(seats, seats.len().try_into().ok()?)?.pod_to_move();
     }
     let of_seat = [
         R::EtcdDoesNotStart,

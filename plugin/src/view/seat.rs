@@ -6,6 +6,7 @@ use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::crd::seat_messages::{self, CUT_OFF};
 use muster_api::crd::status::{MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
+use muster_api::crd::zones::SharedZone;
 use muster_api::{HexId, Names, Reason};
 use serde::Serialize;
 
@@ -103,7 +104,7 @@ pub(crate) struct LiveReadings {
 /// The seats of a cluster: the wanted ones, and any others that still exist.
 pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, asked: &LiveReadings) -> Vec<SeatLine> {
     let status = cluster.status.clone().unwrap_or_default();
-    let wanted = 0..u32::try_from(cluster.spec.size).unwrap_or_default();
+    let wanted = 0..cluster.spec.seats();
     let reported = status.seats.iter().filter_map(|seat| names.seat_of_pod(&seat.name));
     let listed = status
         .members
@@ -132,6 +133,7 @@ pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, a
     let lines = numbers.into_iter().map(|number| {
         let name = names.pod(number);
         let reported = status.seats.iter().find(|seat| seat.name == name);
+        let reported = reported.cloned().unwrap_or_default();
         let mut members = status.members.iter();
         let member = members.find(|member| names.seat_of_peer_url(&member.peer_url) == Some(number));
         let told_at = last_reported(cluster, &names.agent_manager(number));
@@ -147,6 +149,14 @@ pub(crate) fn seats(cluster: &ClusterObject, names: &Names, pods: &PodsBySeat, a
         (line.reason, line.why) = line.in_context(&line.reason, &line.why, any_serves);
     }
     lines
+}
+
+/// The zone that has too many of the `size` wanted seats, if any.
+pub(crate) fn shared_zone(seats: &[SeatLine], size: u32) -> Option<SharedZone<'_>> {
+    // The wanted seats have the lowest ordinals.
+    let wanted = seats.iter().take(size as usize);
+    let placed = wanted.filter_map(|seat| Some((seat.name.as_str(), seat.zone.as_deref()?)));
+    SharedZone::find(size, &Vec::from_iter(placed.filter(|(_, zone)| !zone.is_empty())))
 }
 
 fn disk_fault(pod: &Pod, reported: &SeatStatus) -> Option<Reason> {
@@ -166,7 +176,7 @@ fn last_reported(cluster: &ClusterObject, manager: &str) -> Option<Timestamp> {
 fn line(
     name: String,
     pod: Option<&Pod>,
-    reported: Option<&SeatStatus>,
+    reported: SeatStatus,
     member: Option<&MemberStatus>,
     asked: &LiveReadings,
     newest: u64,
@@ -179,7 +189,7 @@ fn line(
         ..figures.clone()
     });
     let etcd = etcd.as_ref();
-    let reports_quorum = reported.is_some_and(|reported| reported.quorum == Quorum::Ok);
+    let reports_quorum = reported.quorum == Quorum::Ok;
     let node = pod.and_then(|pod| pod.spec.as_ref()?.node_name.clone());
     let role = match (etcd, member.map(|member| member.role)) {
         (Some(figures), _) if figures.learner => Some("Learner"),
@@ -188,31 +198,26 @@ fn line(
         (None, Some(Role::Learner)) => Some("Learner"),
         (None, _) => None,
     };
+    let listed_id = member.map(|member| member.id);
     SeatLine {
         pod: state(pod).to_owned(),
         zone: node.as_ref().and_then(|node| asked.zones.get(node).cloned()),
         node,
         member_id: etcd
             .map(|figures| figures.member_id)
-            .or_else(|| member.map(|member| member.id))
-            .or_else(|| reported?.member_id),
+            .or(listed_id)
+            .or(reported.member_id),
         role,
-        version: etcd
-            .map(|figures| figures.version.clone())
-            .or_else(|| reported?.version.clone()),
-        agent_version: reported.and_then(|reported| reported.agent_version.clone()),
-        phase: reported
-            .map(|reported| reported.phase)
-            .unwrap_or_default()
-            .name()
-            .to_owned(),
-        reason: reported.map(|reported| reported.reason.clone()).unwrap_or_default(),
-        why: reported.map(|reported| reported.why.clone()).unwrap_or_default(),
+        disk_fault: pod.and_then(|pod| disk_fault(pod, &reported)),
+        version: etcd.map(|figures| figures.version.clone()).or(reported.version),
+        agent_version: reported.agent_version,
+        phase: reported.phase.name().to_owned(),
+        reason: reported.reason,
+        why: reported.why,
         told_at: None,
         lag: etcd.map(|figures| newest.saturating_sub(figures.raft_applied_index)),
-        slow_fsync_milliseconds: reported.and_then(|reported| reported.slow_fsync_milliseconds),
-        differs: reported.is_some_and(|reported| reported.differs_at.is_some()),
-        disk_fault: pod.zip(reported).and_then(|(pod, reported)| disk_fault(pod, reported)),
+        slow_fsync_milliseconds: reported.slow_fsync_milliseconds,
+        differs: reported.differs_at.is_some(),
         serves: pod.is_some_and(is_ready) && etcd.map_or(reports_quorum, |figures| figures.leader != HexId(0)),
         pvc: None,
         etcd: etcd.cloned(),

@@ -4,16 +4,13 @@ use std::fmt::Write as _;
 
 use muster_api::crd::users::UserStatus;
 
-use crate::text::{GOOD, WARN, paint, row, table};
+use crate::text::{GOOD, Table, WARN, paint, text_or};
 
 /// The maximum number of users that are listed without `-o wide`.
 const MOST_LISTED: usize = 10;
 
 /// The table of users. Of many users, it lists only the first that are not ready, unless `wide` is set.
 pub(super) fn users(users: &[UserStatus], wide: bool) -> String {
-    if users.is_empty() {
-        return String::new();
-    }
     let mut listed: Vec<_> = users.iter().collect();
     let mut text = String::new();
     if !wide && users.len() > MOST_LISTED {
@@ -22,20 +19,19 @@ pub(super) fn users(users: &[UserStatus], wide: bool) -> String {
         let _ = writeln!(text, "\nUsers: {ready} of {all} ready; -o wide lists all");
         listed.truncate(MOST_LISTED);
     }
-    let rows = listed.iter().map(|user| {
-        let (style, ready) = if user.ready { (GOOD, "True") } else { (WARN, "False") };
-        let secret = if user.secret_name.is_empty() {
-            "-"
-        } else {
-            &user.secret_name
-        };
-        row([&user.name, &paint(style, ready), secret, &user.reason, &user.message])
-    });
-    let head = row(["USER", "READY", "SECRET", "REASON", "MESSAGE"]);
-    if !listed.is_empty() {
-        let _ = write!(text, "\n{}", table(&[head].into_iter().chain(rows).collect::<Vec<_>>()));
+    if listed.is_empty() {
+        return text;
     }
-    text
+    let mut table = Table::of(&listed);
+    table.column("USER", |user| &user.name);
+    table.column("READY", |user| {
+        let (style, ready) = if user.ready { (GOOD, "True") } else { (WARN, "False") };
+        paint(style, ready)
+    });
+    table.column("SECRET", |user| text_or(&user.secret_name, "-"));
+    table.column("REASON", |user| &user.reason);
+    table.column("MESSAGE", |user| &user.message);
+    text + "\n" + &table.text()
 }
 
 #[cfg(test)]

@@ -3,21 +3,19 @@
 use std::time::{Duration, Instant};
 
 use k8s_openapi::api::core::v1::Pod;
-use muster_api::protocol::names::METRICS_PORT;
 use muster_api::quantity;
 use muster_api::values::flags::limits::catch_up_entries;
 
-use crate::forward;
+use crate::forward::{metric, metrics};
 use crate::kubernetes::ApiAccess;
 use crate::look::ClusterLook;
-use crate::pod::ETCD;
+use crate::objects::{etcd_container, pod_condition};
 
 /// The size of a database whose snapshot is too small for clients to notice.
 const SMALL: u64 = 128 << 20;
 /// The time between the two readings of the leader's metrics.
 const SAMPLE: Duration = Duration::from_secs(3);
 const TIMEOUT: Duration = Duration::from_secs(5);
-const LONGEST_PAGE: usize = 4 << 20;
 /// A pod that became ready later than this after its creation has been unready in between.
 const LONGEST_START_SECONDS: u64 = 600;
 /// The assumed time of a restart for each GB, in case the pods started with less data.
@@ -68,18 +66,13 @@ struct Counters {
 
 /// Takes the readings, which lasts some seconds. `None` for a small database, or if the leader's metrics cannot be read.
 pub(super) async fn read(kubernetes: &ApiAccess, look: &ClusterLook) -> Option<Readings> {
-    let mut members = look
-        .detail
-        .seats
-        .iter()
-        .filter_map(|seat| Some((&seat.name, seat.etcd.as_ref()?)));
-    let (leader, status) = members.find(|(_, status)| status.leads())?;
+    let (leader, status) = look.detail.answering().find(|(_, status)| status.leads())?;
     if status.database_bytes <= SMALL || look.pods.len() < 3 {
         return None;
     }
-    let first = counters(kubernetes, leader).await?;
+    let first = counters(kubernetes, &leader.name).await?;
     tokio::time::sleep(SAMPLE).await;
-    let last = counters(kubernetes, leader).await?;
+    let last = counters(kubernetes, &leader.name).await?;
     let entries = last.entries.checked_sub(first.entries)?;
     let recent_size = last.wal_bytes.checked_sub(first.wal_bytes)?.checked_div(entries)?;
     let started_in = look.pods.values().filter_map(start_seconds).min().unwrap_or(0);
@@ -95,42 +88,25 @@ pub(super) async fn read(kubernetes: &ApiAccess, look: &ClusterLook) -> Option<R
 }
 
 async fn counters(kubernetes: &ApiAccess, pod: &str) -> Option<Counters> {
-    let page = forward::get(kubernetes, pod, METRICS_PORT, "/metrics", LONGEST_PAGE, TIMEOUT)
-        .await
-        .ok()?;
-    let page = String::from_utf8_lossy(&page);
-    let value = |name: &str| {
-        let text = page
-            .lines()
-            .find_map(|line| line.strip_prefix(name)?.strip_prefix(' '))?;
-        // Go writes large numbers with an exponent.
-        text.parse::<f64>().ok().map(|number| number as u64)
-    };
+    let page = metrics(kubernetes, pod, TIMEOUT).await.ok()?;
     Some(Counters {
         at: Instant::now(),
-        entries: value("etcd_server_proposals_committed_total")?,
-        puts: value("etcd_mvcc_put_total")?,
-        wal_bytes: value("etcd_disk_wal_write_bytes_total")?,
+        entries: metric(&page, "etcd_server_proposals_committed_total")?,
+        puts: metric(&page, "etcd_mvcc_put_total")?,
+        wal_bytes: metric(&page, "etcd_disk_wal_write_bytes_total")?,
     })
 }
 
 /// The seconds from a pod's creation until it was ready.
 fn start_seconds(pod: &Pod) -> Option<u64> {
-    let mut conditions = pod.status.as_ref()?.conditions.iter().flatten();
-    let ready = conditions.find(|condition| condition.type_ == "Ready" && condition.status == "True")?;
-    let ready_at = ready.last_transition_time.as_ref()?.0;
+    let ready_at = pod_condition(pod, "Ready", "True")?.last_transition_time.as_ref()?.0;
     let created_at = pod.metadata.creation_timestamp.as_ref()?.0;
     let seconds = u64::try_from(ready_at.as_second() - created_at.as_second()).ok()?;
     (seconds <= LONGEST_START_SECONDS).then_some(seconds)
 }
 
 fn memory_limit(pod: &Pod) -> Option<u64> {
-    let etcd = pod
-        .spec
-        .as_ref()?
-        .containers
-        .iter()
-        .find(|container| container.name == ETCD)?;
+    let etcd = etcd_container(pod)?;
     let limit = etcd.resources.as_ref()?.limits.as_ref()?.get("memory")?;
     quantity(&limit.0).map(|bytes| bytes as u64)
 }

@@ -13,8 +13,7 @@ use serde::Serialize;
 
 use self::disks::{faulty_disks, slow_disks};
 use crate::alarm::{CORRUPT, NOSPACE, corrupt, raised};
-use crate::etcd::EndpointStatus;
-use crate::failure_modes::{Subject, about, reason};
+use crate::failure_modes::reason;
 use crate::kubectl::Kubectl;
 use crate::objects::ClusterObject;
 use crate::text::{bytes, percent};
@@ -23,6 +22,7 @@ use crate::view::detail::ClusterDetail;
 use crate::view::messages::split;
 use crate::view::notices::notices;
 use crate::view::rank::affected_pod;
+use crate::view::seat::SeatLine;
 
 /// Database size, in percent of the quota, that triggers a warning.
 const NEARLY_FULL: u64 = 80;
@@ -89,6 +89,13 @@ pub(super) struct Examined<'a> {
     pub(super) now: Timestamp,
 }
 
+impl Examined<'_> {
+    /// A command of this plugin for the cluster, for use in a sentence.
+    fn muster(&self, command: &str) -> String {
+        self.kubectl.muster(&format!("{command} {}", self.detail.cluster.name))
+    }
+}
+
 type Check = fn(&Examined<'_>) -> Vec<Diagnosis>;
 
 const OF_OPERATOR: &[Check] = &[
@@ -121,12 +128,6 @@ pub(super) fn examine(examined: &Examined<'_>) -> Vec<Diagnosis> {
     found.extend(notices.map(|notice| Diagnosis::warning(notice.message, notice.advice)));
     found.sort_by_key(|diagnosis| std::cmp::Reverse(diagnosis.severity));
     found
-}
-
-/// The members that responded.
-fn answering<'a>(examined: &'a Examined<'_>) -> impl Iterator<Item = (&'a str, &'a EndpointStatus)> {
-    let seats = examined.detail.seats.iter();
-    seats.filter_map(|seat| Some((seat.name.as_str(), seat.etcd.as_ref()?)))
 }
 
 fn operator(examined: &Examined<'_>) -> Vec<Diagnosis> {
@@ -164,12 +165,8 @@ fn conditions(examined: &Examined<'_>) -> Vec<Diagnosis> {
             sentence: format!("{}: {}", condition.type_, condition.message),
             advice: reason(&condition.reason).and_then(|reason| {
                 let lines = split(&condition.message, &examined.detail.seats);
-                let subject = Subject {
-                    kubectl: examined.kubectl,
-                    cluster: &examined.detail.cluster.name,
-                    pod: affected_pod(reason, &lines, &examined.detail.seats),
-                };
-                Some(subject.advice(&about(reason)?.action))
+                let pod = affected_pod(reason, &lines, &examined.detail.seats);
+                examined.detail.advice(examined.kubectl, reason, pod)
             }),
             condition: Some(condition.type_.clone()),
         })
@@ -177,8 +174,7 @@ fn conditions(examined: &Examined<'_>) -> Vec<Diagnosis> {
 }
 
 fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
-    let cluster = &examined.detail.cluster;
-    let size = usize::try_from(cluster.size).unwrap_or_default();
+    let size = usize::try_from(examined.detail.cluster.size).unwrap_or_default();
     let explaining = [Reason::CertificateUnusable, Reason::VolumeFull].map(Reason::name);
     // The wanted seats have the lowest ordinals.
     let seats = examined.detail.seats.iter().enumerate();
@@ -201,10 +197,7 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
             ),
             (None, None) if number < size => (
                 format!("etcd is not running in {name} (its pod is {}).", seat.pod),
-                format!(
-                    "Run {} for the cause.",
-                    examined.kubectl.muster(&format!("why {}", cluster.name))
-                ),
+                format!("Run {} for the cause.", examined.muster("why")),
             ),
             _ => return None,
         };
@@ -215,7 +208,7 @@ fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
 
 /// Members agree on the leader, except briefly during an election, or if a disk fails.
 fn leaders(examined: &Examined<'_>) -> Vec<Diagnosis> {
-    let none = answering(examined).any(|(_, figures)| figures.leader.0 == 0);
+    let none = examined.detail.figures().any(|figures| figures.leader.0 == 0);
     let advice = "Check again in a few seconds: an election takes about 1 s. If this persists, check the \
                   network between members.";
     if none && examined.detail.seats.iter().all(|seat| seat.disk_fault.is_none()) {
@@ -227,7 +220,7 @@ fn leaders(examined: &Examined<'_>) -> Vec<Diagnosis> {
 
 fn alarms(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let cluster = &examined.detail.cluster.name;
-    let members: Vec<_> = answering(examined).map(|(_, figures)| figures).collect();
+    let members: Vec<_> = examined.detail.figures().collect();
     let corrupt = corrupt(&members).unwrap_or_default();
     let muster = |command: &str, rest: &str| examined.kubectl.muster(&format!("{command} {cluster}{rest}"));
     let alarms = raised(&members).into_iter().map(|alarm| {
@@ -262,8 +255,7 @@ fn making_room(examined: &Examined<'_>) -> String {
     if let Some(message) = database_message(examined) {
         return message.to_owned();
     }
-    let cluster = &examined.detail.cluster.name;
-    let [usage, defrag] = ["usage", "defrag"].map(|command| examined.kubectl.muster(&format!("{command} {cluster}")));
+    let [usage, defrag] = ["usage", "defrag"].map(|command| examined.muster(command));
     format!(
         "Raise spec.storage.quota, or run {usage}: delete keys if live data fills it, then compact and run {defrag}."
     )
@@ -273,7 +265,7 @@ fn databases(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let named = examined.cluster.spec.quota();
     let reported = database_message(examined).map(|it| Diagnosis::warning(it, "See docs/guides/defragmentation.md."));
     let mut found = Vec::from_iter(reported);
-    for (name, figures) in answering(examined) {
+    for (SeatLine { name, .. }, figures) in examined.detail.answering() {
         let size = figures.database_bytes;
         let quota = figures.database_quota_bytes.unwrap_or(named);
         let free = size.saturating_sub(figures.database_bytes_in_use);
@@ -290,13 +282,8 @@ fn databases(examined: &Examined<'_>) -> Vec<Diagnosis> {
                 bytes(free),
                 bytes(size)
             );
-            let defrag = examined
-                .kubectl
-                .muster(&format!("defrag {}", examined.detail.cluster.name));
-            found.push(Diagnosis::warning(
-                sentence,
-                format!("Reclaim the space with {defrag}."),
-            ));
+            let advice = format!("Reclaim the space with {}.", examined.muster("defrag"));
+            found.push(Diagnosis::warning(sentence, advice));
         }
     }
     found

@@ -16,6 +16,7 @@ use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
 use crate::objects::ClusterObject;
 use crate::view::detail::ClusterDetail;
+use crate::view::seat::shared_zone;
 
 /// The condition that the operator would report if it could read nodes.
 pub(super) async fn unreported(kubernetes: &ApiAccess, look: &ClusterLook) -> Option<Condition> {
@@ -35,11 +36,7 @@ fn shared<'a>(cluster: &ClusterObject, detail: &'a ClusterDetail) -> Option<Shar
     if reported || spread.is_some_and(|spread| spread != Spread::Zones.name()) {
         return None;
     }
-    let size = u32::try_from(cluster.spec.size).ok()?;
-    // The wanted seats have the lowest ordinals.
-    let wanted = detail.seats.iter().take(size as usize);
-    let placed = wanted.filter_map(|seat| Some((seat.name.as_str(), seat.zone.as_deref()?)));
-    SharedZone::find(size, &placed.filter(|(_, zone)| !zone.is_empty()).collect::<Vec<_>>())
+    shared_zone(&detail.seats, u32::try_from(cluster.spec.size).ok()?)
 }
 
 fn condition(shared: &SharedZone<'_>, zones: usize) -> Option<Condition> {

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use kube::ResourceExt as _;
-use kube::api::ListParams;
 use muster_api::HexId;
 use muster_api::catalog::Catalog;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
@@ -15,8 +14,9 @@ use muster_api::protocol::birth::BirthRecord;
 use super::request::recoverable;
 use super::survivors::Volume;
 use crate::archiver::catalogs;
-use crate::kubernetes::{ApiAccess, ask};
+use crate::kubernetes::ApiAccess;
 use crate::look::ClusterLook;
+use crate::objects::list;
 use crate::output::tell;
 
 /// Timeout for an archiver's response. It is short, so that an archiver does not delay a recovery.
@@ -36,20 +36,11 @@ pub(super) async fn newer_than(
         ));
         return None;
     }
-    let listed = ask(
-        "list the EtcdBackups",
-        kubernetes.api::<EtcdBackup>().list(&ListParams::default()),
-    )
-    .await;
-    let listed = listed.map(|list| list.items).unwrap_or_else(|error| {
+    let listed: Vec<EtcdBackup> = list(kubernetes).await.unwrap_or_else(|error| {
         tell(&format!("Comparing {seat} with status.lastBackup only: {error:#}"));
         Vec::new()
     });
-    let published = look
-        .cluster
-        .status
-        .as_ref()
-        .and_then(|status| status.last_backup.clone());
+    let published = look.detail.cluster.last_backup.clone();
     let archived = archived(kubernetes, look.names.cluster(), seat).await;
     let mut clusters = BTreeSet::from([cluster]);
     if recoverable(record) != Some(cluster) {
@@ -85,10 +76,9 @@ async fn awaited_archiver(kubernetes: &ApiAccess, look: &ClusterLook) -> Option<
     if look.detail.cluster.cluster_id.is_some() {
         return None;
     }
-    let (api, all) = (kubernetes.api::<EtcdBackupSchedule>(), ListParams::default());
-    let schedules = ask("list the EtcdBackupSchedules", api.list(&all)).await;
+    let schedules = list::<EtcdBackupSchedule>(kubernetes).await;
     let schedules = schedules.inspect_err(|error| tell(&format!("Not looking for a continuous backup: {error:#}")));
-    let schedule = schedules.ok()?.items.into_iter().find(|schedule| {
+    let schedule = schedules.ok()?.into_iter().find(|schedule| {
         schedule.spec.template.cluster_name == look.names.cluster() && schedule.spec.continuous.is_some()
     })?;
     Some(format!(

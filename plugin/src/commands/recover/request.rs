@@ -7,16 +7,15 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::api::{Patch, PatchParams};
-use muster_api::HexId;
 use muster_api::protocol::birth::{BirthRecord, Claim, Formed, Founding};
 use muster_api::protocol::transport::Transport;
+use muster_api::{HexId, Names};
 use serde_json::{Map, json};
 
 use super::survivors::Volume;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
-use crate::objects::has_tls;
+use crate::objects::{has_tls, merge};
 use crate::patience::{LONGEST_STEP, Patience};
 use crate::release::any_cluster;
 
@@ -26,13 +25,13 @@ const PAUSE: Duration = Duration::from_secs(1);
 const LOOKS: usize = 60;
 
 /// The birth record as it was read.
-pub(super) struct StoredRecord {
-    pub(super) record: BirthRecord,
+pub(crate) struct StoredRecord {
+    pub(crate) record: BirthRecord,
     version: Option<String>,
 }
 
-pub(super) async fn read(kubernetes: &ApiAccess, look: &ClusterLook) -> Result<StoredRecord> {
-    let name = look.names.birth_record();
+pub(crate) async fn read(kubernetes: &ApiAccess, names: &Names) -> Result<StoredRecord> {
+    let name = names.birth_record();
     let found = ask("read the birth record", kubernetes.api::<ConfigMap>().get_opt(&name)).await?;
     let found =
         found.with_context(|| format!("ConfigMap {name} is missing. See docs/troubleshooting/failure-modes.md"))?;
@@ -124,10 +123,9 @@ pub(super) async fn write(
         .chain(after.keys())
         .filter(|key| before.get(*key) != after.get(*key));
     let data: Map<_, _> = changed.map(|key| (key.clone(), json!(after.get(key)))).collect();
-    let patch = Patch::Merge(json!({ "metadata": { "resourceVersion": stored.version }, "data": data }));
-    let (api, name) = (kubernetes.api::<ConfigMap>(), look.names.birth_record());
-    let (manner, patched) = (PatchParams::default(), "write the recovery request to the birth record");
-    ask(patched, api.patch(&name, &manner, &patch)).await.map(drop)
+    let patch = json!({ "metadata": { "resourceVersion": stored.version }, "data": data });
+    let what = "write the recovery request to the birth record";
+    merge(what, kubernetes.api::<ConfigMap>(), &look.names.birth_record(), patch).await
 }
 
 /// Waits until the successor of `cluster` has formed, and returns its ID.
@@ -141,7 +139,7 @@ pub(super) async fn follow(
     let mut patience = Patience::new(LONGEST_STEP, advice.to_owned());
     let mut ignored = 0;
     loop {
-        let record = read(kubernetes, look).await?.record;
+        let record = read(kubernetes, &look.names).await?.record;
         match &record.phase {
             Founding::Formed(formed)
                 if formed.cluster_id != cluster && record.predecessors.last() == Some(&cluster) =>
@@ -157,7 +155,7 @@ pub(super) async fn follow(
         let entry = status.seats.into_iter().find(|entry| entry.name == *seat);
         let (outage, why) = entry.map(|entry| (entry.outage, entry.why)).unwrap_or_default();
         // The seat may have started the recovery, and so ended its outage, since the record was read.
-        if read(kubernetes, look).await?.record.recover.is_some() {
+        if read(kubernetes, &look.names).await?.record.recover.is_some() {
             // A different outage needs a new decision by the user: the quorum may have returned in between.
             ensure!(
                 outage == chosen.outage,

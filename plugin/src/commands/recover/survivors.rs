@@ -13,7 +13,7 @@ use crate::forward::{LogProgress, progress, report};
 use crate::kubectl::Kubectl;
 use crate::kubernetes::ApiAccess;
 use crate::look::ClusterLook;
-use crate::text::{row, table};
+use crate::text::{Table, UNKNOWN, value_or};
 use crate::view::seat::SeatLine;
 
 /// What is known of a seat's volume.
@@ -61,21 +61,17 @@ pub(super) async fn read(kubernetes: &ApiAccess, look: &ClusterLook) -> Vec<Volu
 
 /// The comparison of the volumes that may have data, and the seats whose volumes cannot be seen.
 pub(super) fn shown(volumes: &[Volume]) -> String {
-    let text = |known: Option<String>| known.unwrap_or_else(|| "?".to_owned());
-    let mut rows = vec![row(["SEAT", "CLUSTER ID", "ENTRIES", "REVISION"])];
-    for volume in volumes {
-        if volume.may_have_data || volume.cluster.is_some() || volume.outage.is_some() {
-            rows.push(row([
-                &volume.seat,
-                &text(volume.cluster.map(|id| id.to_string())),
-                &text(volume.progress.map(|progress| progress.entries.to_string())),
-                &text(volume.progress.map(|progress| progress.revision.to_string())),
-            ]));
-        }
-    }
+    let is_listed = |volume: &&Volume| volume.may_have_data || volume.cluster.is_some() || volume.outage.is_some();
+    let listed = Vec::from_iter(volumes.iter().filter(is_listed));
+    let position = |volume: &Volume, of: fn(LogProgress) -> u64| value_or(volume.progress.map(of), UNKNOWN);
+    let mut table = Table::of(&listed);
+    table.column("SEAT", |volume| &volume.seat);
+    table.column("CLUSTER ID", |volume| value_or(volume.cluster, UNKNOWN));
+    table.column("ENTRIES", |volume| position(volume, |log| log.entries));
+    table.column("REVISION", |volume| position(volume, |log| log.revision));
     let unseen = volumes.iter().filter(|volume| !volume.is_seen);
     let notes = unseen.map(|volume| format!("Cannot see the volume of {}, which may have newer data.\n", volume.seat));
-    table(&rows) + &notes.collect::<String>()
+    table.text() + &notes.collect::<String>()
 }
 
 /// The volume with the longest Raft log. The members of `serving` are abandoned anyway.

@@ -18,7 +18,7 @@ use muster_api::values::version::Version;
 use crate::gate::exactly;
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
-use crate::objects::{ClusterObject, stateful_set};
+use crate::objects::{ClusterObject, pvc, stateful_set};
 use crate::output::tell;
 use crate::text::bytes;
 
@@ -39,18 +39,9 @@ pub(super) async fn outdated(kubernetes: &ApiAccess, look: &ClusterLook, claim: 
     else {
         return Ok(None);
     };
-    let api = kubernetes.api::<PersistentVolumeClaim>();
-    let read = async |seat| ask("read a PVC", api.get_opt(&look.names.claim(seat))).await;
-    let claims: Vec<_> = try_join_all((0..MAX_SIZE.cast_unsigned()).map(read))
-        .await?
-        .into_iter()
-        .flatten()
-        .collect();
-    let databases = look
-        .detail
-        .seats
-        .iter()
-        .filter_map(|seat| Some(seat.etcd.as_ref()?.database_bytes));
+    let claims = (0..MAX_SIZE.cast_unsigned()).map(|seat| pvc(kubernetes, &look.names, seat));
+    let claims: Vec<_> = try_join_all(claims).await?.into_iter().flatten().collect();
+    let databases = look.detail.figures().map(|figures| figures.database_bytes);
     let has = claims.iter().find(|found| found.name_any() == claim).and_then(asked);
     if !is_outdated(&look.cluster, &set, has, databases.max().unwrap_or(0))? {
         return Ok(None);

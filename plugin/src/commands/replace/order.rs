@@ -6,16 +6,15 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
-use kube::api::{Patch, PatchParams};
 use muster_api::Names;
 use muster_api::crd::conditions::STALLED;
 use muster_api::protocol::names::{CLAIM_CLUSTER, CLUSTER_LABEL};
 use muster_api::protocol::orders::replacement::{Order, REPLACE};
 use serde_json::json;
 
-use crate::kubernetes::{ApiAccess, ask};
+use crate::kubernetes::ApiAccess;
 use crate::look::ClusterLook;
-use crate::objects::{ClusterObject, PodsBySeat, stateful_set};
+use crate::objects::{ClusterObject, PodsBySeat, merge, pod_condition, pvc, stateful_set};
 use crate::view::conditions::holds;
 
 /// How a seat is replaced.
@@ -34,8 +33,7 @@ pub(super) enum Way {
 /// # Errors
 /// The PVC cannot be read.
 pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -> Result<Way> {
-    let name = look.names.pod(seat);
-    let line = look.detail.seats.iter().find(|line| line.name == name);
+    let line = look.detail.seat(&look.names.pod(seat));
     let (answers, hangs) = line.map_or((false, false), |line| (line.etcd.is_some(), line.disk_hangs()));
     let Some(pod) = look
         .pods
@@ -48,8 +46,7 @@ pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -
         // An order would leave the pod in place.
         return Ok(Way::DeleteBecause("a scale-down is removing the seat"));
     }
-    let pvcs = kubernetes.api::<PersistentVolumeClaim>();
-    let pvc = ask("read a PVC", pvcs.get_opt(&look.names.claim(seat))).await?;
+    let pvc = pvc(kubernetes, &look.names, seat).await?;
     // Kubernetes deletes a pod without a node at once, and a PVC without a volume holds no member.
     let is_unbound = |pvc: &PersistentVolumeClaim| pvc.spec.as_ref().is_some_and(|spec| spec.volume_name.is_none());
     if look.cluster.spec.storage.ephemeral.is_none() && pvc.as_ref().is_some_and(is_unbound) {
@@ -68,10 +65,7 @@ pub(super) async fn way(kubernetes: &ApiAccess, look: &ClusterLook, seat: u32) -
 /// Whether the pod is not scheduled, is past the end of its grace period, or is on a node that does not respond.
 /// For such a node, the node controller changes `Ready`, and no kubelet changes `ContainersReady`.
 fn lacks_node(pod: &Pod) -> bool {
-    let is = |kind: &str, status: &str| {
-        let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
-        conditions.any(|condition| condition.type_ == kind && condition.status == status)
-    };
+    let is = |kind, status| pod_condition(pod, kind, status).is_some();
     let deadline = pod.metadata.deletion_timestamp.as_ref();
     is("PodScheduled", "False")
         || deadline.is_some_and(|deadline| deadline.0 <= Timestamp::now())
@@ -95,13 +89,12 @@ fn order(
         return Err("the cluster is paused or stalled");
     }
     let entry = |seat: u32| status.seats.iter().find(|entry| entry.name == names.pod(seat));
-    let size = u32::try_from(cluster.spec.size).unwrap_or_default();
     let revision = |name: &str| {
         pods.get(&names.seat_of_pod(name)?)?
             .labels()
             .get("controller-revision-hash")
     };
-    if !(0..size).all(|seat| status.has_supported_agent(&names.pod(seat), revision)) {
+    if !(0..cluster.spec.seats()).all(|seat| status.has_supported_agent(&names.pod(seat), revision)) {
         return Err("an agent is from a release that is not supported, or has never reported");
     }
     let mut members = status.members.iter();
@@ -134,11 +127,8 @@ pub(super) async fn write(kubernetes: &ApiAccess, names: &Names, order: &Order) 
     }
     let annotations = json!({ REPLACE: order.to_string() });
     let patch = json!({ "metadata": { "resourceVersion": set.resource_version(), "annotations": annotations } });
-    let (sets, parameters) = (kubernetes.api::<StatefulSet>(), PatchParams::default());
     let what = format!("annotate StatefulSet {name}");
-    ask(&what, sets.patch(name, &parameters, &Patch::Merge(patch)))
-        .await
-        .map(drop)
+    merge(&what, kubernetes.api::<StatefulSet>(), name, patch).await
 }
 
 #[cfg(test)]

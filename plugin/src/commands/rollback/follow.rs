@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use kube::api::{DynamicObject, Patch, PatchParams};
-use kube::{Api, ResourceExt as _};
+use kube::ResourceExt as _;
 use muster_api::protocol::rollback::order::{Order, ROLLBACK, RollbackPhase};
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::{ClusterObject, cluster, resource};
+use crate::kubernetes::ApiAccess;
+use crate::objects::{ClusterObject, cluster, cluster_api, merge};
 use crate::output::tell;
 use crate::patience::{LONGEST_JOB, Patience};
 
@@ -90,10 +89,9 @@ fn standing(cluster: &ClusterObject, order: &str) -> Result<Standing> {
 /// Writes or removes the order. The UID prevents patching another EtcdCluster that has since taken the name.
 async fn annotate(kubernetes: &ApiAccess, cluster: &ClusterObject, order: Option<&str>) -> Result<()> {
     let patch = json!({ "metadata": { "uid": cluster.uid(), "annotations": { ROLLBACK: order } } });
-    let api: Api<DynamicObject> = Api::namespaced_with(kubernetes.client.clone(), &kubernetes.namespace, &resource());
-    let (name, manner, patch) = (cluster.name_any(), PatchParams::default(), Patch::Merge(patch));
+    let name = cluster.name_any();
     let what = format!("change the annotation {ROLLBACK} of {name}");
-    ask(&what, api.patch(&name, &manner, &patch)).await.map(drop)
+    merge(&what, cluster_api(kubernetes), &name, patch).await
 }
 
 #[cfg(test)]

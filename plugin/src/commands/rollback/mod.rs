@@ -6,17 +6,15 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
 use futures::future::join_all;
-use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
-use kube::api::ListParams;
 use muster_api::catalog::sources::{continuous_schedule, snapshot_of};
 use muster_api::catalog::{Catalog, Lineage, Scope};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::backup::store::AGE_IDENTITY;
 use muster_api::crd::backup::{EtcdBackup, EtcdBackupSpec};
 use muster_api::protocol::archiver::MARKER_INTERVAL;
-use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::rollback::order::{Order, Source};
 use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::time;
@@ -24,12 +22,13 @@ use muster_api::{HexId, Names};
 
 use self::preview::{Goal, Preview};
 use self::target::Target;
+use super::recover::request;
 use super::why::ANSWER;
 use crate::archiver::{LISTING, catalogs, revision_at};
 use crate::confirm::confirm;
 use crate::forward::progress;
 use crate::kubernetes::{ApiAccess, ask};
-use crate::objects::{ClusterObject, cluster, has_etcd, pods};
+use crate::objects::{ClusterObject, cluster, has_etcd, list, pods};
 use crate::output::{print, tell};
 
 mod follow;
@@ -191,17 +190,15 @@ type Checked = (Source, Goal, Option<Catalog>);
 
 /// The EtcdBackup of a snapshot or, for one that the archiver took, its revision.
 async fn of_key(kubernetes: &ApiAccess, name: &str, key: &str) -> Result<Source> {
-    let (api, all) = (kubernetes.api::<EtcdBackup>(), ListParams::default());
     let has_key = |backup: &EtcdBackup| {
         let snapshot = backup.status.as_ref().and_then(|status| status.snapshot.as_ref());
         snapshot.is_some_and(|snapshot| snapshot.key == key)
     };
-    let backups = ask("list the EtcdBackups", api.list(&all)).await?;
-    if let Some(backup) = backups.items.into_iter().find(has_key) {
+    if let Some(backup) = list(kubernetes).await?.into_iter().find(has_key) {
         return Ok(Source::Backup(backup.name_any()));
     }
-    let catalogs = catalogs(kubernetes, name, LISTING).await?.into_values().flatten();
-    let found = catalogs.into_iter().find_map(|catalog| reach::of_key(&catalog, key));
+    let mut catalogs = catalogs(kubernetes, name, LISTING).await?.into_values().flatten();
+    let found = catalogs.find_map(|catalog| reach::of_key(&catalog, key));
     let listing = kubernetes.kubectl.muster(&format!("backups {name}"));
     found.with_context(|| {
         format!("no EtcdBackup and no continuous backup of {name} has the snapshot {key}. See {listing}")
@@ -228,12 +225,8 @@ async fn of_backup(kubernetes: &ApiAccess, arguments: &RollbackArguments, backup
 
 /// The cluster `id` and its ancestors. If the birth record cannot be read, only a named timeline reaches an ancestor.
 async fn lineage(kubernetes: &ApiAccess, name: &str, id: HexId) -> Lineage {
-    let (records, name) = (kubernetes.api::<ConfigMap>(), Names::new(name).birth_record());
-    let data = ask("read the birth record", records.get(&name))
-        .await
-        .ok()
-        .and_then(|it| it.data);
-    let record = data.and_then(|data| BirthRecord::from_data(&data).ok());
+    let stored = request::read(kubernetes, &Names::new(name)).await.ok();
+    let record = stored.map(|stored| stored.record);
     let own = record.filter(|record| record.cluster_id() == Some(id));
     own.map_or(Lineage(vec![id]), |record| Lineage::of(&record))
 }
@@ -246,9 +239,8 @@ async fn of_point(
     present: (HexId, Option<i64>),
 ) -> Result<Checked> {
     let name = &arguments.name;
-    let (api, all) = (kubernetes.api::<EtcdBackupSchedule>(), ListParams::default());
-    let schedules = ask("list the EtcdBackupSchedules", api.list(&all)).await?;
-    let schedule = continuous_schedule(name, &schedules.items).map_err(|cause| anyhow!(cause))?;
+    let schedules: Vec<EtcdBackupSchedule> = list(kubernetes).await?;
+    let schedule = continuous_schedule(name, &schedules).map_err(|cause| anyhow!(cause))?;
     arguments.can_decrypt(kubernetes, &schedule.spec.template).await?;
     let interval = schedule.spec.continuous.as_ref().and_then(|it| it.interval().ok());
     let stored_by = tokio::time::Instant::now() + interval.unwrap_or_default().max(MARKER_INTERVAL) + FLUSH;

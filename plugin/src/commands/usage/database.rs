@@ -9,14 +9,12 @@ use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use kube::ResourceExt as _;
 use muster_api::Names;
 use muster_bolt::has_magic;
 use muster_bolt::snapshot_hash::SnapshotHash;
 use muster_snapshot::{UnpackError, UnpackOptions, unpack};
 
-use crate::commands::snapshot::{receive, source};
-use crate::forward;
+use crate::commands::snapshot::{connect, receive};
 use crate::kubernetes::ApiAccess;
 
 /// Bytes that are written at a time. etcd sends parts of 32 KiB.
@@ -28,16 +26,13 @@ const BUFFER: usize = 256 << 10;
 /// No member provides a complete snapshot, or the copy cannot be written.
 pub(super) async fn download(kubernetes: &ApiAccess, name: &str) -> Result<(String, File)> {
     let mut copy = BufWriter::with_capacity(BUFFER, unnamed_file()?);
-    let names = Names::new(name);
-    let pod = source(kubernetes, &names).await?;
-    let mut client = forward::etcd(kubernetes, &names, &pod).await?;
+    let (pod, mut client) = connect(kubernetes, &Names::new(name)).await?;
     let mut hash = SnapshotHash::default();
     let received = receive(&mut client, |part| {
         hash.push(part);
         copy.write_all(part).with_context(cannot_copy)
     });
-    let (received, pod) = (received.await, pod.name_any());
-    let verified = received.and_then(|()| Ok(hash.check()?));
+    let verified = received.await.and_then(|()| Ok(hash.check()?));
     verified.with_context(|| format!("the snapshot of {pod} failed"))?;
     let copy = copy.into_inner().map_err(IntoInnerError::into_error);
     Ok((pod, copy.with_context(cannot_copy)?))

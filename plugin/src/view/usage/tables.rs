@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 
 use super::{Line, Tally, Usage};
-use crate::text::{GOOD, WARN, bytes, paint, percent, row, table};
+use crate::text::{GOOD, Table, WARN, bytes, paint, percent, text_or};
 
 /// The characters of the longest bar.
 const BAR: u64 = 20;
@@ -94,24 +94,17 @@ fn entry(line: &Line, wide: bool) -> Entry {
 /// A table whose last column has the heading `kind`. It has a column of owners only if there are any.
 fn rows(entries: &[Entry], kind: &str, total: Tally) -> String {
     let largest = entries.iter().map(|entry| entry.tally.bytes()).max().unwrap_or(0);
-    let mut rows = vec![row(["SIZE", "KEYS", "LIVE", "HISTORY", "WRITES", "OWNER", kind])];
-    rows.extend(entries.iter().map(|Entry { tally, owners, name }| {
-        row([
-            &bar(*tally, largest),
-            &tally.keys.to_string(),
-            &bytes(tally.live_bytes),
-            &bytes(tally.history_bytes),
-            &share(tally.writes, total.writes),
-            if owners.is_empty() { "-" } else { owners },
-            name,
-        ])
-    }));
-    if entries.iter().all(|entry| entry.owners.is_empty()) {
-        for row in &mut rows {
-            row.remove(row.len() - 2);
-        }
+    let mut table = Table::of(entries);
+    table.column("SIZE", |entry| bar(entry.tally, largest));
+    table.column("KEYS", |entry| entry.tally.keys);
+    table.column("LIVE", |entry| bytes(entry.tally.live_bytes));
+    table.column("HISTORY", |entry| bytes(entry.tally.history_bytes));
+    table.column("WRITES", |entry| share(entry.tally.writes, total.writes));
+    if entries.iter().any(|entry| !entry.owners.is_empty()) {
+        table.column("OWNER", |entry| text_or(&entry.owners, "-"));
     }
-    table(&rows)
+    table.column(kind, |entry| &entry.name);
+    table.text()
 }
 
 /// A bar of at least one character, whose length is to [`BAR`] as the bytes of `tally` are to `largest`.

@@ -4,17 +4,12 @@ use muster_api::crd::conditions::SLOW_DISK;
 use muster_api::crd::slow_disk;
 
 use super::{Diagnosis, Examined};
-use crate::failure_modes::{Subject, about};
 
 /// Reports hung and failing disks. The conditions name them too, but their reasons have no advice for a disk.
 pub(super) fn faulty_disks(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let faulty = examined.detail.seats.iter().filter_map(|seat| {
-        let subject = Subject {
-            kubectl: examined.kubectl,
-            cluster: &examined.detail.cluster.name,
-            pod: Some(&seat.name),
-        };
-        let advice = subject.advice(&about(seat.disk_fault?)?.action);
+        let pod = Some(seat.name.as_str());
+        let advice = examined.detail.advice(examined.kubectl, seat.disk_fault?, pod)?;
         Some(Diagnosis::problem(format!("{}: {}", seat.name, seat.why), advice))
     });
     faulty.collect()

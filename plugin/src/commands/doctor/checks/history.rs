@@ -1,13 +1,11 @@
 //! The check for a history that would not fit after a rollout.
 
-use super::{Diagnosis, Examined, answering};
+use super::{Diagnosis, Examined};
 use crate::postponed_compaction::{ADVICE, risk};
 
 pub(super) fn postponed_compaction(examined: &Examined<'_>) -> Vec<Diagnosis> {
-    let used = answering(examined)
-        .map(|(_, status)| status.database_bytes_in_use)
-        .max();
-    let risk = used.and_then(|used| risk(examined.cluster, used));
+    let used = examined.detail.figures().map(|status| status.database_bytes_in_use);
+    let risk = used.max().and_then(|used| risk(examined.cluster, used));
     Vec::from_iter(risk.map(|risk| Diagnosis::warning(risk, ADVICE)))
 }
 
