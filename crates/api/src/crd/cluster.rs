@@ -34,7 +34,7 @@ use crate::crd::users::{MAX_USERS, User, permissions_need_auth, users_need_tls};
 use crate::values::revision::RevisionScale;
 
 /// The desired state of an etcd cluster.
-#[derive(CustomResource, Debug, Clone, PartialEq, Serialize, Deserialize, KubeSchema)]
+#[derive(CustomResource, Debug, Clone, Default, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[kube(
     group = "etcd.etcd.io",
     version = "v1alpha1",
@@ -89,7 +89,7 @@ pub struct EtcdClusterSpec {
     /// What the operator does when the StatefulSet is scaled directly, for example with
     /// kubectl scale statefulset. Adopt copies the new replica count to spec.size.
     /// Revert scales the StatefulSet back to match spec.size. Default: Adopt.
-    #[serde(default, skip_serializing_if = "StatefulSetScalePolicy::is_default")]
+    #[serde(default, skip_serializing_if = "crate::crd::is_default")]
     pub stateful_set_scale_policy: StatefulSetScalePolicy,
 
     /// etcd version, with or without a leading v, for example 3.6.18. You can upgrade
@@ -210,7 +210,7 @@ pub struct EtcdClusterSpec {
     /// Whether the agents compact before history fills the database, and when it has:
     /// Enabled, Disabled or Auto. Auto is on unless etcdOptions configures
     /// auto-compaction. Changing this replaces no pods. Default: Auto.
-    #[serde(default, skip_serializing_if = "EarlyCompaction::is_default")]
+    #[serde(default, skip_serializing_if = "crate::crd::is_default")]
     pub early_compaction: EarlyCompaction,
 
     /// Defragmentation of the members' databases, which returns free space to the file
@@ -259,12 +259,6 @@ pub enum StatefulSetScalePolicy {
     Revert,
 }
 
-impl StatefulSetScalePolicy {
-    fn is_default(&self) -> bool {
-        *self == Self::default()
-    }
-}
-
 /// When running pods get the new agent after an operator upgrade.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum AgentUpdate {
@@ -275,12 +269,6 @@ pub enum AgentUpdate {
     Rolling,
 }
 
-impl AgentUpdate {
-    fn is_default(&self) -> bool {
-        *self == Self::default()
-    }
-}
-
 /// Settings of the agent, the sidecar container in each etcd pod.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -289,7 +277,7 @@ pub struct AgentSettings {
     /// waits for the next spec change that replaces the pods. Rolling replaces them
     /// immediately, one at a time. The AgentsOutdated condition reports outdated
     /// agents. Default: OnPodReplacement.
-    #[serde(default, skip_serializing_if = "AgentUpdate::is_default")]
+    #[serde(default, skip_serializing_if = "crate::crd::is_default")]
     pub update: AgentUpdate,
     /// Resource requests and limits of the agent container. Default: requests of 10m
     /// CPU and 24Mi memory, limits of 500m CPU and 128Mi memory. If a ResourceQuota
@@ -430,37 +418,7 @@ impl EtcdClusterSpec {
     pub fn of_size(size: i32) -> Self {
         Self {
             size,
-            paused: false,
-            deletion_protection: false,
-            scheduling: None,
-            stateful_set_scale_policy: StatefulSetScalePolicy::default(),
-            version: None,
-            repository: None,
-            image: None,
-            image_pull_secrets: Vec::new(),
-            storage: Storage::default(),
-            resources: None,
-            agent: None,
-            etcd_options: Vec::new(),
-            inherited_metadata: InheritedMetadata::default(),
-            pod_template: None,
-            service: None,
-            service_account: None,
-            pod_disruption_budget: None,
-            network: None,
-            cluster_domain: None,
-            tls: None,
-            auth: None,
-            users: Vec::new(),
-            early_compaction: EarlyCompaction::default(),
-            defragmentation: None,
-            slow_disk_policy: None,
-            sick_member_policy: None,
-            leader_change: None,
-            healing: None,
-            revision_scale: None,
-            log_format: None,
-            bootstrap: None,
+            ..Self::default()
         }
     }
 }

@@ -73,10 +73,6 @@ impl EarlyCompaction {
             Some(_) => Self::Disabled,
         }
     }
-
-    pub(super) fn is_default(&self) -> bool {
-        *self == Self::default()
-    }
 }
 
 #[cfg(test)]

@@ -30,3 +30,7 @@ pub mod tls;
 pub mod users;
 pub mod window;
 pub mod zones;
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}

@@ -38,7 +38,7 @@ pub struct Tls {
     /// TLS and plaintext on the same port while you migrate the clients. Meanwhile,
     /// members and agents prefer TLS between themselves but do not require it. Default:
     /// Refused.
-    #[serde(default, skip_serializing_if = "PlaintextClients::are_refused")]
+    #[serde(default, skip_serializing_if = "crate::crd::is_default")]
     pub plaintext_clients: PlaintextClients,
     /// The cert-manager issuer that signs the certificates in mode CertManager. Anyone
     /// who can get a client certificate from this issuer can read and write all data in
@@ -127,12 +127,6 @@ pub enum PlaintextClients {
     Refused,
     /// Both plaintext and TLS clients are served.
     Accepted,
-}
-
-impl PlaintextClients {
-    fn are_refused(&self) -> bool {
-        *self == Self::Refused
-    }
 }
 
 /// Reference to a cert-manager issuer.

@@ -311,9 +311,11 @@ impl Names {
         format!("{}.{}.{namespace}.svc.{domain}", self.pod(seat), self.peer_service())
     }
 
-    /// The seat of a pod of this cluster.
+    /// The seat of a pod of this cluster: the number in `{cluster}-{number}`, written as Kubernetes writes ordinals.
     pub fn seat_of_pod(&self, pod: &str) -> Option<u32> {
-        seat_suffix(pod, &self.cluster)
+        let digits = pod.strip_prefix(&self.cluster)?.strip_prefix('-')?;
+        let seat: u32 = digits.parse().ok()?;
+        (seat.to_string() == digits).then_some(seat)
     }
 
     /// The seat of a PVC of this cluster.
@@ -386,13 +388,6 @@ pub fn selector_text(labels: &BTreeMap<String, String>) -> String {
 /// The field manager with which the agent in `pod` publishes its own status.
 pub fn agent_manager(pod: &str) -> String {
     format!("muster-agent-{pod}")
-}
-
-/// The number in `{prefix}-{number}`, written as Kubernetes writes ordinals.
-fn seat_suffix(text: &str, prefix: &str) -> Option<u32> {
-    let digits = text.strip_prefix(prefix)?.strip_prefix('-')?;
-    let seat: u32 = digits.parse().ok()?;
-    (seat.to_string() == digits).then_some(seat)
 }
 
 #[cfg(test)]

@@ -6,9 +6,7 @@ const LONGEST: usize = 1_000;
 /// Truncates `text` at a character boundary, so that the API server accepts it as the note of an Event.
 #[must_use]
 pub fn event_note(text: &str) -> String {
-    let ends = text.char_indices().map(|(at, letter)| at + letter.len_utf8());
-    let end = ends.take_while(|end| *end <= LONGEST).last().unwrap_or(0);
-    text[..end].to_owned()
+    text[..text.floor_char_boundary(LONGEST)].to_owned()
 }
 
 #[cfg(test)]

@@ -10,18 +10,10 @@ pub const DEFAULT: &str = "3.6.18";
 pub const DEFAULT_REPOSITORY: &str = "gcr.io/etcd-development/etcd";
 
 /// The oldest version with `/livez` and `/readyz`, on which the probes rely.
-pub const MINIMUM: Version = Version {
-    major: 3,
-    minor: 5,
-    patch: 11,
-};
+pub const MINIMUM: Version = Version::new(3, 5, 11);
 
 /// The first version that is not supported any more.
-pub const LIMIT: Version = Version {
-    major: 3,
-    minor: 8,
-    patch: 0,
-};
+pub const LIMIT: Version = Version::new(3, 8, 0);
 
 /// An etcd release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -106,7 +106,7 @@ pub mod key {
 }
 
 /// The record of a cluster's bootstrap.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct BirthRecord {
     /// UID of the EtcdCluster; empty for a plain manifest.
     pub owner: String,
@@ -145,9 +145,10 @@ pub struct BirthRecord {
 }
 
 /// Progress of a cluster's bootstrap.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Founding {
     /// No volume has claimed the bootstrap.
+    #[default]
     Unclaimed,
     /// A volume has claimed, and may still be starting.
     Claimed(Claim),
@@ -210,20 +211,7 @@ impl BirthRecord {
         Self {
             owner: owner.into(),
             no_older_volumes,
-            abandoned: None,
-            namespace: None,
-            version: None,
-            transport: Transport::Plain,
-            snapshot: None,
-            restore: None,
-            restored_from: None,
-            recover: None,
-            predecessors: vec![],
-            begun: false,
-            joins: vec![],
-            adopts: false,
-            phase: Founding::Unclaimed,
-            unknown: BTreeMap::new(),
+            ..Self::default()
         }
     }
 
@@ -316,56 +304,38 @@ impl BirthRecord {
             Founding::Claimed(_) => CLAIMED,
             Founding::Formed(_) => FORMED,
         };
-        let mut data = self.unknown.clone();
-        let mut put = |key: &str, value: String| data.insert(key.to_owned(), value);
-        put(key::PHASE, phase.to_owned());
-        put(key::OWNER, self.owner.clone());
-        put(key::NO_OLDER_VOLUMES, self.no_older_volumes.to_string());
+        let listed = |items: &[String]| (!items.is_empty()).then(|| items.join(","));
+        let predecessors: Vec<_> = self.predecessors.iter().map(ToString::to_string).collect();
         let restored_from = self.restored_from.as_ref();
+        let restored_from = restored_from.and_then(|source| serde_json::to_string(source).ok());
+        let claim = self.claim();
+        let volume = claim.map(|claim| claim.volume.as_deref().unwrap_or(key::NO_VOLUME));
         let texts = [
+            (key::PHASE, Some(phase.to_owned())),
+            (key::OWNER, Some(self.owner.clone())),
+            (key::NO_OLDER_VOLUMES, Some(self.no_older_volumes.to_string())),
             (key::NAMESPACE, self.namespace.clone()),
             (key::VERSION, self.version.clone()),
             (key::TLS, transport_text(self.transport).map(str::to_owned)),
             (key::SNAPSHOT, self.snapshot.clone()),
             (key::RESTORE, self.restore.clone()),
-            (
-                key::RESTORED_FROM,
-                restored_from.and_then(|source| serde_json::to_string(source).ok()),
-            ),
+            (key::RESTORED_FROM, restored_from),
             (key::RECOVER, self.recover.clone()),
+            (key::PREDECESSORS, listed(&predecessors)),
+            (key::BEGUN, self.begun.then(|| true.to_string())),
+            (key::ADOPTS, self.adopts.then(|| true.to_string())),
+            (key::JOINS, listed(&self.joins)),
+            (key::ABANDONED, self.abandoned.map(String::from)),
+            (key::CLUSTER_ID, self.cluster_id().map(String::from)),
+            (key::TOKEN, claim.map(|claim| claim.token.clone())),
+            (key::SEAT, claim.map(|claim| claim.seat.to_string())),
+            (key::VOLUME, volume.map(str::to_owned)),
         ];
-        for (key, text) in texts {
-            if let Some(text) = text {
-                put(key, text);
-            }
-        }
-        if !self.predecessors.is_empty() {
-            let ids: Vec<_> = self.predecessors.iter().map(ToString::to_string).collect();
-            put(key::PREDECESSORS, ids.join(","));
-        }
-        if self.begun {
-            put(key::BEGUN, true.to_string());
-        }
-        if self.adopts {
-            put(key::ADOPTS, true.to_string());
-        }
-        if !self.joins.is_empty() {
-            put(key::JOINS, self.joins.join(","));
-        }
-        if let Some(abandoned) = self.abandoned {
-            put(key::ABANDONED, abandoned.to_string());
-        }
-        if let Some(cluster_id) = self.cluster_id() {
-            put(key::CLUSTER_ID, cluster_id.to_string());
-        }
-        if let Some(claim) = self.claim() {
-            put(key::TOKEN, claim.token.clone());
-            put(key::SEAT, claim.seat.to_string());
-            put(
-                key::VOLUME,
-                claim.volume.clone().unwrap_or_else(|| key::NO_VOLUME.to_owned()),
-            );
-        }
+        let set = texts
+            .into_iter()
+            .filter_map(|(key, text)| Some((key.to_owned(), text?)));
+        let mut data = self.unknown.clone();
+        data.extend(set);
         data
     }
 }
