@@ -58,7 +58,7 @@ pub(crate) struct JobSettings<'a> {
 impl JobSettings<'_> {
     /// The Job of one backup.
     pub(crate) fn backup(&self, name: &str, owner: OwnerReference, spec: &EtcdBackupSpec) -> Job {
-        self.job(name, owner, Some(&spec.job_settings()), self.save(spec, None))
+        self.job(name, owner, &spec.job_settings(), self.save(spec, None))
     }
 
     /// The spec of a backup Job. `schedule` is the name and the retention policy of its schedule, if any.
@@ -72,19 +72,26 @@ impl JobSettings<'_> {
             arguments.extend(["--schedule".to_owned(), schedule.to_owned()]);
             arguments.extend(retention.into_iter().flat_map(kept));
         }
+        let mut settings = spec.job_settings();
+        settings.active_deadline_seconds.get_or_insert(DEADLINE_SECONDS);
         let work = Work {
             task: "save",
             arguments,
             variables: vec![self.pin()],
             store: &spec.store,
-            settings: spec.job_settings(),
+            settings,
             load: if spec.verify { Load::Verify } else { Load::Stream },
         };
+        self.job_spec(work, RETRIES, "Never")
+    }
+
+    /// The spec of a Job with this restart policy, and with the deadline in the settings of its `work`.
+    pub(super) fn job_spec(&self, work: Work<'_>, retries: i32, restart: &str) -> JobSpec {
         JobSpec {
-            backoff_limit: Some(RETRIES),
-            active_deadline_seconds: Some(work.settings.active_deadline_seconds.unwrap_or(DEADLINE_SECONDS)),
+            backoff_limit: Some(retries),
+            active_deadline_seconds: work.settings.active_deadline_seconds,
             ttl_seconds_after_finished: Some(KEPT_SECONDS),
-            template: self.pod(work, "Never"),
+            template: self.pod(work, restart),
             ..JobSpec::default()
         }
     }
@@ -124,16 +131,14 @@ impl JobSettings<'_> {
         }
     }
 
-    pub(super) fn job(&self, name: &str, owner: OwnerReference, settings: Option<&BackupJob>, spec: JobSpec) -> Job {
+    pub(super) fn job(&self, name: &str, owner: OwnerReference, settings: &BackupJob, spec: JobSpec) -> Job {
+        let own = metadata(Some(settings), labels(&self.access.names, None));
         Job {
             metadata: ObjectMeta {
                 name: Some(name.to_owned()),
                 namespace: Some(self.access.namespace.clone()),
                 owner_references: Some(vec![owner]),
-                ..self
-                    .access
-                    .inherited
-                    .added_to(metadata(settings, labels(&self.access.names, None)))
+                ..self.access.inherited.added_to(own)
             },
             spec: Some(spec),
             status: None,

@@ -1,6 +1,6 @@
 //! Builds the Jobs that restore a snapshot into a new cluster. A rollback's Job has the same shape. Pure.
 
-use k8s_openapi::api::batch::v1::{Job, JobSpec};
+use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use muster_api::crd::backup::restore::Restore;
 use muster_api::crd::backup::store::BackupStore;
@@ -10,7 +10,7 @@ use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::version::Version;
 
 use super::access::OWN_NAMESPACE;
-use super::build::{JobSettings, KEPT_SECONDS, RESOLVE, TRIAL_DIR, Work};
+use super::build::{JobSettings, RESOLVE, TRIAL_DIR, Work};
 use super::resources::Load;
 use crate::k8s::container::value;
 
@@ -34,16 +34,6 @@ pub(crate) enum RestoreStep {
     Send { key: String, version: Version },
 }
 
-/// Whether a Job is retried after a failure.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Retry {
-    UntilSuccess,
-    /// One attempt, of at most `deadline` seconds.
-    Never {
-        deadline: i64,
-    },
-}
-
 impl JobSettings<'_> {
     /// The Job that lists the cluster's own snapshots, with the store and the settings of its `backups`, for the Job of a restore.
     pub(crate) fn compare(&self, owner: OwnerReference, backups: &EtcdBackupSpec) -> Job {
@@ -63,7 +53,7 @@ impl JobSettings<'_> {
             },
             load: Load::Stream,
         };
-        self.restore_job(&self.access.names.compare_job(), owner, work, Retry::UntilSuccess)
+        self.restore_job(&self.access.names.compare_job(), owner, work)
     }
 
     /// The Job for one step of a restore from `store`. `has_compare_job` says whether that Job runs beside it.
@@ -126,24 +116,12 @@ impl JobSettings<'_> {
             settings: restore.job.clone().unwrap_or_default(),
             load,
         };
-        self.restore_job(&self.access.names.restore_job(), owner, work, Retry::UntilSuccess)
+        self.restore_job(&self.access.names.restore_job(), owner, work)
     }
 
-    /// The Job of a restore or of a rollback.
-    pub(super) fn restore_job(&self, name: &str, owner: OwnerReference, work: Work<'_>, retry: Retry) -> Job {
+    fn restore_job(&self, name: &str, owner: OwnerReference, work: Work<'_>) -> Job {
         let settings = work.settings.clone();
-        let (retries, deadline, restart) = match retry {
-            // The kubelet restarts the container, which then reads the current content of the Secrets.
-            Retry::UntilSuccess => (ENDLESS, settings.active_deadline_seconds, "OnFailure"),
-            Retry::Never { deadline } => (0, Some(deadline), "Never"),
-        };
-        let spec = JobSpec {
-            backoff_limit: Some(retries),
-            active_deadline_seconds: deadline,
-            ttl_seconds_after_finished: Some(KEPT_SECONDS),
-            template: self.pod(work, restart),
-            ..JobSpec::default()
-        };
-        self.job(name, owner, Some(&settings), spec)
+        // The kubelet restarts the container, which then reads the current content of the Secrets.
+        self.job(name, owner, &settings, self.job_spec(work, ENDLESS, "OnFailure"))
     }
 }

@@ -14,7 +14,6 @@ use muster_api::values::version::Version;
 use super::access::OWN_NAMESPACE;
 use super::build::{JobSettings, TRIAL_DIR, Work};
 use super::resources::Load;
-use super::restore::Retry;
 
 /// The Job's annotation with its [`Request`], as JSON.
 pub(crate) const JOB_REQUEST: &str = "etcd.etcd.io/request";
@@ -81,11 +80,14 @@ impl JobSettings<'_> {
             task: "restore",
             arguments,
             store: &rollback.store,
-            settings: rollback.settings.clone(),
+            settings: BackupJob {
+                active_deadline_seconds: Some(rollback.lifetime),
+                ..rollback.settings.clone()
+            },
             load: Load::Replay,
         };
-        let deadline = rollback.lifetime;
-        let mut job = self.restore_job(&name(&access.names), owner, work, Retry::Never { deadline });
+        let spec = self.job_spec(work, 0, "Never");
+        let mut job = self.job(&name(&access.names), owner, &rollback.settings, spec);
         job.annotations_mut()
             .insert(JOB_REQUEST.to_owned(), rollback.request.to_json());
         job
