@@ -244,7 +244,7 @@ impl Follower<'_> {
         let Some(closed) = recorder.close(Instant::now()) else {
             return Ok(());
         };
-        let encoded = closed.segment.encode(&closed.timeline, &self.ctx.arguments.recipients);
+        let encoded = closed.segment.encode(&before.timeline, &self.ctx.arguments.recipients);
         let segment = encoded.await.map_err(|error| {
             *recorder = self.recorder(before);
             self.ctx.report(Part::Store, Some(error.to_string()));

@@ -78,6 +78,26 @@ impl Context {
         self.report(part, Some(error.to_string()));
     }
 
+    /// Repeats a request to the store until it succeeds, and reports each outcome for `part`.
+    async fn retry<T>(
+        &self,
+        part: Part,
+        longest: Duration,
+        mut attempt: impl AsyncFnMut() -> Result<T, BackupError>,
+    ) -> T {
+        let mut pauses = pauses(longest);
+        loop {
+            match attempt().await {
+                Ok(result) => {
+                    self.report(part, None);
+                    return result;
+                }
+                Err(error) => self.report_store_error(part, &error),
+            }
+            tokio::time::sleep(pauses.next().unwrap_or(longest)).await;
+        }
+    }
+
     async fn wait_for(&self, is_met: impl FnMut(&Progress) -> bool) {
         _ = self.progress.subscribe().wait_for(is_met).await;
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use super::source::Member;
-use crate::formats::segment::TimelineId;
+use crate::formats::segment::{SegmentName, TimelineId};
 
 /// The archiver is ready while its lag is less than this plus three intervals.
 const TOLERATED: Duration = Duration::from_secs(60);
@@ -36,6 +36,15 @@ pub(super) struct Watching {
 pub(super) struct Position {
     pub(super) timeline: TimelineId,
     pub(super) revision: i64,
+}
+
+impl Position {
+    pub(super) fn after(segment: SegmentName) -> Self {
+        Self {
+            timeline: segment.timeline,
+            revision: segment.last,
+        }
+    }
 }
 
 /// Whether the newest segments have a snapshot to be applied to.

@@ -16,7 +16,6 @@ use super::lookup::{self, Lookup};
 use super::progress::Progress;
 use super::{Context, upload};
 use crate::error::BackupError;
-use crate::store::Index;
 
 /// The minimum time for which a catalog is cached.
 const CACHED: Duration = Duration::from_secs(2);
@@ -108,7 +107,8 @@ async fn catalogs(ctx: &Context, mut requests: mpsc::Receiver<CatalogRequest>) -
             None => {
                 let mut index = ctx.index.lock().await;
                 let began = Instant::now();
-                match catalog(ctx, &mut index).await {
+                let listed = async { index.refresh(&upload::open(ctx)?).await };
+                match listed.await.map(|history| json(&history.catalog())) {
                     Ok(answer) => (answer, Instant::now() + CACHED.max(REST * began.elapsed())),
                     Err(error) => (unavailable(&error.to_string()), Instant::now() + CACHED),
                 }
@@ -118,10 +118,6 @@ async fn catalogs(ctx: &Context, mut requests: mpsc::Receiver<CatalogRequest>) -
         cached = Some((answer, expiry));
     }
     std::future::pending().await
-}
-
-async fn catalog(ctx: &Context, index: &mut Index) -> Result<Answer, BackupError> {
-    Ok(json(&index.refresh(&upload::open(ctx)?).await?.catalog()))
 }
 
 fn metrics(progress: &Progress) -> Answer {

@@ -8,7 +8,7 @@ use muster_api::Reason;
 use super::pace::Pace;
 use super::progress::{Base, Part, Position};
 use super::recorder::Head;
-use super::{Context, pauses, upkeep, upload};
+use super::{Context, upkeep, upload};
 use crate::error::BackupError;
 use crate::formats::segment::{SegmentName, TimelineId};
 
@@ -31,43 +31,22 @@ pub(super) struct Start {
 
 /// Reads where to resume, retrying until the store responds.
 pub(super) async fn read(ctx: &Context) -> Start {
-    retry(ctx, Part::Store, async || attempt(ctx).await).await
+    ctx.retry(Part::Store, LONGEST_PAUSE, async || attempt(ctx).await).await
 }
 
 /// Lists the whole store, retrying until it responds. Only that shows whether the `resumed` segment has a base.
 pub(super) async fn list(ctx: &Context, resumed: Option<SegmentName>) {
     let began = Instant::now();
     let refresh = async || ctx.index.lock().await.refresh(&upload::open(ctx)?).await;
-    let history = retry(ctx, Part::Base, refresh).await;
+    let history = ctx.retry(Part::Base, LONGEST_PAUSE, refresh).await;
     upkeep::count_gaps(ctx, &history);
     let based = resumed.filter(|last| history.has_base(last.timeline, last.last));
     ctx.progress.send_modify(|it| {
         it.is_listing = false;
         if let Some(last) = based {
-            it.inherit(position(last), instant_of(last.to), began);
+            it.inherit(Position::after(last), instant_of(last.to), began);
         }
     });
-}
-
-async fn retry<T>(ctx: &Context, part: Part, attempt: impl AsyncFn() -> Result<T, BackupError>) -> T {
-    let mut pauses = pauses(LONGEST_PAUSE);
-    loop {
-        match attempt().await {
-            Ok(result) => {
-                ctx.report(part, None);
-                return result;
-            }
-            Err(error) => ctx.report_store_error(part, &error),
-        }
-        tokio::time::sleep(pauses.next().unwrap_or(LONGEST_PAUSE)).await;
-    }
-}
-
-fn position(last: SegmentName) -> Position {
-    Position {
-        timeline: last.timeline,
-        revision: last.last,
-    }
 }
 
 async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
@@ -114,7 +93,8 @@ async fn attempt(ctx: &Context) -> Result<Start, BackupError> {
     });
     ctx.clock.restart(last.to);
     start.resumed = Some(last);
-    ctx.progress.send_modify(|it| it.base = Base::Missing(position(last)));
+    ctx.progress
+        .send_modify(|it| it.base = Base::Missing(Position::after(last)));
     Ok(start)
 }
 

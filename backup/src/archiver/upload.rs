@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::mpsc::UnboundedReceiver;
 
+use super::Context;
 use super::progress::{Part, Position, Progress};
-use super::{Context, pauses};
 use crate::error::BackupError;
 use crate::formats::segment::EncodedSegment;
 use crate::store::SnapshotStore;
@@ -67,18 +67,10 @@ fn timeout(patience: Duration, bytes: usize) -> Duration {
 pub(super) async fn run(ctx: Rc<Context>, mut queue: UnboundedReceiver<Queued>) {
     let mut store = None;
     while let Some(queued) = queue.recv().await {
-        let mut pauses = pauses(LONGEST_PAUSE);
-        while let Err(error) = write(&ctx, &mut store, &queued.segment).await {
-            ctx.report_store_error(Part::Store, &error);
-            tokio::time::sleep(pauses.next().unwrap_or(LONGEST_PAUSE)).await;
-        }
-        let name = queued.segment.name;
-        tracing::debug!("wrote segment {name}");
-        let position = Position {
-            timeline: name.timeline,
-            revision: name.last,
-        };
-        ctx.report(Part::Store, None);
+        let attempt = async || write(&ctx, &mut store, &queued.segment).await;
+        ctx.retry(Part::Store, LONGEST_PAUSE, attempt).await;
+        tracing::debug!("wrote segment {}", queued.segment.name);
+        let position = Position::after(queued.segment.name);
         ctx.progress.send_modify(|it| {
             it.queued -= queued.bytes();
             it.segments += 1;

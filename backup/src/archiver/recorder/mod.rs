@@ -75,7 +75,6 @@ pub(crate) struct Settings {
 /// A closed segment.
 #[derive(Debug)]
 pub(crate) struct Closed {
-    pub(crate) timeline: TimelineId,
     pub(crate) segment: Segment,
     /// All revisions up to this moment are in this segment or in earlier ones.
     pub(crate) complete_at: Option<Instant>,
@@ -278,7 +277,6 @@ impl Recorder {
         segment.digest = head.digest;
         (self.bytes, self.opened, self.marker_due) = (0, None, now + self.settings.marker_interval);
         Some(Closed {
-            timeline: self.timeline,
             segment,
             complete_at: self.watch.proof.map(|proof| proof.at.instant),
         })
