@@ -9,8 +9,7 @@ use muster_api::protocol::snapshot_source::SnapshotSource;
 use crate::cli::FetchArguments;
 use crate::error::BackupError;
 use crate::restore::payload::Payload;
-use crate::restore::rebuild::{Rebuild, Wanted};
-use crate::restore::source::ChosenSnapshot;
+use crate::restore::rebuild::Rebuild;
 use crate::store::{SnapshotStore, sync_name_or_delete};
 
 /// Runs the command.
@@ -29,23 +28,15 @@ pub(crate) async fn run(arguments: &FetchArguments, patience: Duration) -> Resul
     // Only its owner may read it: it has all keys and values.
     let mut file = tempfile::NamedTempFile::new_in(folder).map_err(unwritten)?;
     let settings = arguments.store.settings.as_deref();
-    let snapshot = match &arguments.choice.latest_of {
-        None => {
-            let key = arguments.choice.key.as_deref().unwrap_or_default();
-            Payload::Stored(ChosenSnapshot::find(&store, key, arguments.skip_hash_check).await?)
-        }
-        Some(cluster) => {
-            let rebuild = Rebuild {
-                store: &store,
-                settings,
-                scratch: arguments.scratch.as_deref().unwrap_or(folder),
-                etcd_version: None,
-                users: None,
-                patience,
-            };
-            Payload::until(&rebuild, &Wanted::of(cluster, &arguments.point)).await?
-        }
+    let rebuild = Rebuild {
+        store: &store,
+        settings,
+        scratch: arguments.scratch.as_deref().unwrap_or(folder),
+        etcd_version: None,
+        users: None,
+        patience,
     };
+    let snapshot = Payload::select(&rebuild, &arguments.choice, &arguments.point, arguments.skip_hash_check).await?;
     snapshot
         .pass_on(&store, settings, async |part| file.write_all(&part).map_err(unwritten))
         .await?;

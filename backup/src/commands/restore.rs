@@ -21,7 +21,7 @@ use crate::error::BackupError;
 use crate::restore::own_snapshots;
 use crate::restore::payload::Payload;
 use crate::restore::pin;
-use crate::restore::rebuild::{Rebuild, Users, Wanted};
+use crate::restore::rebuild::{Rebuild, Users};
 use crate::restore::source::ChosenSnapshot;
 use crate::restore::upload::{Body, Broken, FoundingSeat};
 use crate::store::{SnapshotStore, is_own};
@@ -152,12 +152,7 @@ async fn prepare(
         users: Some(users).filter(|users| !users.endpoints.is_empty()),
         patience,
     };
-    if let Some(cluster) = &arguments.choice.latest_of {
-        return Payload::until(&rebuild, &Wanted::of(cluster, &arguments.point)).await;
-    }
-    let key = arguments.choice.key.as_deref().unwrap_or_default();
-    let snapshot = ChosenSnapshot::find(store, key, arguments.skip_hash_check).await?;
-    Payload::of(&rebuild, snapshot).await
+    Payload::select(&rebuild, &arguments.choice, &arguments.point, arguments.skip_hash_check).await
 }
 
 /// The highest revision of any cluster that was backed up under the same name as the snapshot `key`. Clients may have seen it.

@@ -48,15 +48,12 @@ impl Trial {
                  spec.image to an image with it ({GUIDE}), or turn off verify"
             )));
         }
-        let begun = tempfile::tempdir_in(folder).and_then(|scratch| {
-            let snapshot = File::create(scratch.path().join("snapshot.db"))?;
-            Ok(Self {
-                scratch,
-                snapshot,
-                revision,
-            })
-        });
-        begun.map_err(|error| unwritten(&error))
+        let scratch = tempfile::tempdir_in(folder).map_err(unwritten)?;
+        Ok(Self {
+            snapshot: File::create(scratch.path().join("snapshot.db")).map_err(unwritten)?,
+            scratch,
+            revision,
+        })
     }
 
     /// Appends a part of the snapshot.
@@ -64,7 +61,7 @@ impl Trial {
     /// # Errors
     /// The write failed.
     pub(crate) fn add(&mut self, part: &[u8]) -> Result<(), BackupError> {
-        self.snapshot.write_all(part).map_err(|error| unwritten(&error))
+        self.snapshot.write_all(part).map_err(unwritten)
     }
 
     /// Starts etcd from the snapshot, and compares its data with the source member's. Loading a large snapshot can take
@@ -93,7 +90,7 @@ impl Trial {
         }
         etcdutl(&["restore", &snapshot, "--data-dir", &data]).await?;
         // Free the space for etcd.
-        std::fs::remove_file(&snapshot).map_err(|error| unwritten(&error))?;
+        std::fs::remove_file(&snapshot).map_err(unwritten)?;
         let url = free_address().map_err(|error| failed(&format!("no free port for etcd: {error}")))?;
         let tls = self.certify_root()?;
         let mut etcd = self.start(&data, &url)?;
@@ -121,7 +118,7 @@ impl Trial {
         };
         let (certificate, key) = sign().map_err(|error| failed(&format!("no certificate for etcd: {error}")))?;
         for (name, text) in [("tls.crt", &certificate), ("tls.key", &key)] {
-            std::fs::write(self.path(name), text).map_err(|error| unwritten(&error))?;
+            std::fs::write(self.path(name), text).map_err(unwritten)?;
         }
         let tls = TlsOptions::new().ca_certificate(Certificate::from_pem(&certificate));
         Ok(tls.identity(Identity::from_pem(certificate, key)))
@@ -132,7 +129,7 @@ impl Trial {
     }
 
     fn start(&self, data: &str, url: &str) -> Result<Child, BackupError> {
-        let log = File::create(self.path("log")).map_err(|error| unwritten(&error))?;
+        let log = File::create(self.path("log")).map_err(unwritten)?;
         let mut command = program("etcd");
         command.arg(format!("--data-dir={data}"));
         command.args([
@@ -227,7 +224,7 @@ fn missing(program: &str, error: &io::Error) -> BackupError {
     BackupError::setting(format!("cannot run {program} to verify the snapshot: {error}"))
 }
 
-fn unwritten(error: &io::Error) -> BackupError {
+fn unwritten(error: io::Error) -> BackupError {
     BackupError::setting(format!(
         "cannot write to the verification directory: {error}. It needs free space of up to 3 times the database size"
     ))

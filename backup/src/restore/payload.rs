@@ -5,6 +5,7 @@ use std::path::Path;
 use hyper::body::Bytes;
 use muster_api::protocol::snapshot_source::SnapshotSource;
 
+use crate::cli::{Choice, PointArguments};
 use crate::error::BackupError;
 use crate::restore::fallback;
 use crate::restore::rebuild::{Destination, Rebuild, Rebuilt, Route, Wanted};
@@ -18,11 +19,22 @@ pub(crate) enum Payload {
 }
 
 impl Payload {
-    /// The data that `--latest-of` and `--until` select.
+    /// The data that `--key`, or `--latest-of` and `--until` select.
     ///
     /// # Errors
-    /// The target cannot be reached, or the snapshot cannot be built.
-    pub(crate) async fn until(rebuild: &Rebuild<'_>, wanted: &Wanted<'_>) -> Result<Self, BackupError> {
+    /// The key does not exist, the target cannot be reached, or the snapshot cannot be built.
+    pub(crate) async fn select(
+        rebuild: &Rebuild<'_>,
+        choice: &Choice,
+        point: &PointArguments,
+        skip_hash_check: bool,
+    ) -> Result<Self, BackupError> {
+        let Some(cluster) = &choice.latest_of else {
+            let key = choice.key.as_deref().unwrap_or_default();
+            let snapshot = ChosenSnapshot::find(rebuild.store, key, skip_hash_check).await?;
+            return Self::of(rebuild, snapshot).await;
+        };
+        let wanted = &Wanted::of(cluster, point);
         let built = match Route::find(rebuild.store, rebuild.settings, wanted, rebuild.patience).await {
             Ok((mut route, Destination::Point(point))) => {
                 let built = rebuild.until(&mut route, point, wanted).await;
@@ -43,7 +55,7 @@ impl Payload {
     ///
     /// # Errors
     /// The snapshot is too new, or the users cannot be added.
-    pub(crate) async fn of(rebuild: &Rebuild<'_>, snapshot: ChosenSnapshot) -> Result<Self, BackupError> {
+    async fn of(rebuild: &Rebuild<'_>, snapshot: ChosenSnapshot) -> Result<Self, BackupError> {
         snapshot.is_readable_for(rebuild.etcd_version)?;
         match rebuild.users {
             Some(_) => rebuild.with_users(&snapshot).await.map(Self::Rebuilt),
