@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use muster_api::Reason;
+use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::encoding::text::encode;
-use prometheus_client::encoding::{EncodeLabelSet, EncodeLabelValue};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
-use prometheus_client::registry::{Registry, Unit};
+use prometheus_client::registry::{Metric, Registry, Unit};
 
 use crate::k8s::conditions::ConditionKey;
 
@@ -24,16 +24,23 @@ pub(crate) struct Metrics {
     steps: Family<StepLabel, Counter>,
     evictions: Counter,
     leading: Gauge,
+    backups: Family<ResultLabel, Counter>,
+    orders: Family<ResultLabel, Counter>,
+    clusters: ClusterGauges,
+}
+
+/// The gauges that show the [`ClusterNumbers`].
+#[derive(Debug)]
+struct ClusterGauges {
     conditions: Family<ConditionLabels, Gauge>,
+    /// Healthy clusters have no series, and so take no memory.
     problems: Family<ProblemLabels, Gauge>,
     certificates: Family<ClusterLabels, Gauge>,
-    unwatched: Gauge,
-    backups: Family<ResultLabel, Counter>,
-    last_backups: Family<ClusterLabels, Gauge>,
     ca_rotations: Family<ClusterLabels, Gauge>,
+    last_backups: Family<ClusterLabels, Gauge>,
     healing: Family<HealingLabels, Gauge>,
-    orders: Family<ResultLabel, Counter>,
     terminating: Family<ClusterLabels, Gauge>,
+    unwatched: Gauge,
 }
 
 /// The per-cluster values that are collected from the caches at each scrape. Clusters are named `namespace/name`.
@@ -59,9 +66,9 @@ pub(crate) struct ClusterNumbers {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct ConditionLabels {
-    condition: Label,
-    status: Label,
-    reason: Label,
+    condition: &'static str,
+    status: &'static str,
+    reason: &'static str,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -74,174 +81,128 @@ struct ClusterLabels {
 struct ProblemLabels {
     namespace: String,
     cluster: String,
-    condition: Label,
-    reason: Label,
+    condition: &'static str,
+    reason: &'static str,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct HealingLabels {
     namespace: String,
     cluster: String,
-    reason: Label,
+    reason: &'static str,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct ResultLabel {
-    result: Label,
+    result: &'static str,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct StepLabel {
-    step: Label,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct Label(&'static str);
-
-impl EncodeLabelValue for Label {
-    fn encode(&self, encoder: &mut prometheus_client::encoding::LabelValueEncoder<'_>) -> std::fmt::Result {
-        self.0.encode(encoder)
-    }
+    step: &'static str,
 }
 
 impl Default for Metrics {
     fn default() -> Self {
         let mut registry = Registry::with_prefix("muster_operator");
-        let reconciliations = Family::default();
-        let (queue, last_success) = (Gauge::default(), Gauge::default());
-        let (steps, evictions) = (Family::default(), Counter::default());
-        let (leading, unwatched, conditions) = (Gauge::default(), Gauge::default(), Family::default());
-        registry.register(
-            "reconciliations",
-            "Reconciliations by result: ok, or the error category (blocked, certificate, conflict, deadline, refused, \
-             read, unreadable, write)",
-            reconciliations.clone(),
+        let duration = Histogram::new([0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0]);
+        registry.register_with_unit(
+            "reconciliation_duration",
+            "Duration of reconciliations",
+            Unit::Seconds,
+            duration.clone(),
         );
-        let duration = duration(&mut registry);
-        registry.register(
-            "queued_reconciliations",
-            "EtcdClusters that are being reconciled or are queued",
-            queue.clone(),
-        );
-        registry.register(
-            "last_success_timestamp_seconds",
-            "Unix time of the last successful reconciliation; can be old while all clusters are idle",
-            last_success.clone(),
-        );
-        registry.register(
-            "sizing_steps",
-            "Cluster size changes by step, which is the reason of the corresponding Event",
-            steps.clone(),
-        );
-        registry.register("evictions", "Pods evicted for replacement", evictions.clone());
-        registry.register("leading", "1 if this replica is the leader, else 0", leading.clone());
-        registry.register(
-            "cluster_conditions",
-            "EtcdClusters by condition, status and reason; reported by the leader only",
-            conditions.clone(),
-        );
-        let (certificates, ca_rotations) = certificates(&mut registry);
-        registry.register(
-            "unwatched_namespaces",
-            "Namespaces in which a watch keeps failing, so that changes are not detected; at most 1 when watching all \
-             namespaces",
-            unwatched.clone(),
-        );
-        let (backups, last_backups) = backups(&mut registry);
-        let (healing, orders) = healing(&mut registry);
         Self {
-            problems: problems(&mut registry),
-            terminating: terminating(&mut registry),
-            healing,
-            orders,
-            registry,
-            backups,
-            last_backups,
-            reconciliations,
+            reconciliations: register(
+                &mut registry,
+                "reconciliations",
+                "Reconciliations by result: ok, or the error category (blocked, certificate, conflict, deadline, \
+                 refused, read, unreadable, write)",
+            ),
             duration,
-            queue,
-            last_success,
-            steps,
-            evictions,
-            leading,
-            conditions,
-            certificates,
-            ca_rotations,
-            unwatched,
+            queue: register(
+                &mut registry,
+                "queued_reconciliations",
+                "EtcdClusters that are being reconciled or are queued",
+            ),
+            last_success: register(
+                &mut registry,
+                "last_success_timestamp_seconds",
+                "Unix time of the last successful reconciliation; can be old while all clusters are idle",
+            ),
+            steps: register(
+                &mut registry,
+                "sizing_steps",
+                "Cluster size changes by step, which is the reason of the corresponding Event",
+            ),
+            evictions: register(&mut registry, "evictions", "Pods evicted for replacement"),
+            leading: register(&mut registry, "leading", "1 if this replica is the leader, else 0"),
+            backups: register(&mut registry, "backups", "Finished backups by result: ok or failed"),
+            orders: register(
+                &mut registry,
+                "healing_orders",
+                "Ended orders to replace a member, by result: completed or withdrawn",
+            ),
+            clusters: ClusterGauges::new(&mut registry),
+            registry,
         }
     }
 }
 
-/// Registers the histogram of the reconciliations' durations.
-fn duration(registry: &mut Registry) -> Histogram {
-    let duration = Histogram::new([0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 5.0]);
-    registry.register_with_unit(
-        "reconciliation_duration",
-        "Duration of reconciliations",
-        Unit::Seconds,
-        duration.clone(),
-    );
-    duration
+impl ClusterGauges {
+    fn new(registry: &mut Registry) -> Self {
+        Self {
+            conditions: register(
+                registry,
+                "cluster_conditions",
+                "EtcdClusters by condition, status and reason; reported by the leader only",
+            ),
+            problems: register(
+                registry,
+                "cluster_problem",
+                "1 for an EtcdCluster that is QuorumLost, Stalled or Degraded, or fails at BackedUp or Archiving",
+            ),
+            certificates: register(
+                registry,
+                "certificates_end_timestamp_seconds",
+                "Unix time at which the first certificate of an EtcdCluster expires; only for clusters with TLS",
+            ),
+            ca_rotations: register(
+                registry,
+                "ca_rotation_deadline_timestamp_seconds",
+                "Unix time by which the clients of an EtcdCluster must reload their certificates; only during a CA \
+                 rotation",
+            ),
+            last_backups: register(
+                registry,
+                "last_backup_timestamp_seconds",
+                "Unix time of the last successful backup of an EtcdCluster; absent if there is none",
+            ),
+            healing: register(
+                registry,
+                "healing",
+                "1 for an EtcdCluster with the Healing condition, by its reason",
+            ),
+            terminating: register(
+                registry,
+                "volume_terminating",
+                "1 for an EtcdCluster with the VolumeTerminating condition",
+            ),
+            unwatched: register(
+                registry,
+                "unwatched_namespaces",
+                "Namespaces in which a watch keeps failing, so that changes are not detected; at most 1 when watching \
+                 all namespaces",
+            ),
+        }
+    }
 }
 
-/// Registers the gauge of the clusters that have lost a node, and the counter of the orders to replace a member.
-fn healing(registry: &mut Registry) -> (Family<HealingLabels, Gauge>, Family<ResultLabel, Counter>) {
-    let (states, orders) = (Family::default(), Family::default());
-    registry.register(
-        "healing",
-        "1 for an EtcdCluster with the Healing condition, by its reason",
-        states.clone(),
-    );
-    registry.register(
-        "healing_orders",
-        "Ended orders to replace a member, by result: completed or withdrawn",
-        orders.clone(),
-    );
-    (states, orders)
-}
-
-/// Registers the gauge that names the clusters with a problem. Healthy clusters have no series, and so take no memory.
-fn problems(registry: &mut Registry) -> Family<ProblemLabels, Gauge> {
-    let problems = Family::default();
-    let help = "1 for an EtcdCluster that is QuorumLost, Stalled or Degraded, or fails at BackedUp or Archiving";
-    registry.register("cluster_problem", help, problems.clone());
-    problems
-}
-
-/// Registers the gauge of the clusters whose PVCs are being deleted.
-fn terminating(registry: &mut Registry) -> Family<ClusterLabels, Gauge> {
-    let clusters = Family::default();
-    let help = "1 for an EtcdCluster with the VolumeTerminating condition";
-    registry.register("volume_terminating", help, clusters.clone());
-    clusters
-}
-
-/// Registers the certificate expiry and CA rotation gauges.
-fn certificates(registry: &mut Registry) -> (Family<ClusterLabels, Gauge>, Family<ClusterLabels, Gauge>) {
-    let (ends, rotations) = (Family::default(), Family::default());
-    registry.register(
-        "certificates_end_timestamp_seconds",
-        "Unix time at which the first certificate of an EtcdCluster expires; only for clusters with TLS",
-        ends.clone(),
-    );
-    registry.register(
-        "ca_rotation_deadline_timestamp_seconds",
-        "Unix time by which the clients of an EtcdCluster must reload their certificates; only during a CA rotation",
-        rotations.clone(),
-    );
-    (ends, rotations)
-}
-
-/// Registers the backup counter and the gauge of the last backup's time.
-fn backups(registry: &mut Registry) -> (Family<ResultLabel, Counter>, Family<ClusterLabels, Gauge>) {
-    let (ended, last) = (Family::default(), Family::default());
-    registry.register("backups", "Finished backups by result: ok or failed", ended.clone());
-    registry.register(
-        "last_backup_timestamp_seconds",
-        "Unix time of the last successful backup of an EtcdCluster; absent if there is none",
-        last.clone(),
-    );
-    (ended, last)
+/// Registers a new metric, and returns it.
+fn register<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, help: &str) -> M {
+    let metric = M::default();
+    registry.register(name, help, metric.clone());
+    metric
 }
 
 /// Counts a reconciliation in `queued_reconciliations` until it is dropped.
@@ -267,16 +228,13 @@ impl Metrics {
             let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
             self.last_success.set(i64::try_from(now.as_secs()).unwrap_or(i64::MAX));
         }
-        self.reconciliations
-            .get_or_create(&ResultLabel { result: Label(result) })
-            .inc();
+        self.reconciliations.get_or_create(&ResultLabel { result }).inc();
         self.duration.observe(took.as_secs_f64());
     }
 
     /// Counts a change of a cluster's size.
     pub(crate) fn sized(&self, step: Reason) {
-        let step = Label(step.name());
-        self.steps.get_or_create(&StepLabel { step }).inc();
+        self.steps.get_or_create(&StepLabel { step: step.name() }).inc();
     }
 
     pub(crate) fn evicted(&self) {
@@ -285,12 +243,12 @@ impl Metrics {
 
     /// Counts the end of an order to replace a member. `result` is `completed` or `withdrawn`.
     pub(crate) fn order_ended(&self, result: &'static str) {
-        self.orders.get_or_create(&ResultLabel { result: Label(result) }).inc();
+        self.orders.get_or_create(&ResultLabel { result }).inc();
     }
 
     /// Counts a finished backup. `result` is `ok` or `failed`.
     pub(crate) fn backed_up(&self, result: &'static str) {
-        self.backups.get_or_create(&ResultLabel { result: Label(result) }).inc();
+        self.backups.get_or_create(&ResultLabel { result }).inc();
     }
 
     /// Records whether this operator holds the Lease.
@@ -300,40 +258,41 @@ impl Metrics {
 
     /// Encodes the metrics in the OpenMetrics text format.
     pub(crate) fn text(&self, numbers: ClusterNumbers) -> String {
-        fill(&self.certificates, numbers.certificates);
-        fill(&self.ca_rotations, numbers.ca_rotations);
-        fill(&self.last_backups, numbers.backups);
-        fill(&self.terminating, numbers.terminating);
-        self.unwatched.set(numbers.unwatched);
-        self.healing.clear();
+        let gauges = &self.clusters;
+        fill(&gauges.certificates, numbers.certificates);
+        fill(&gauges.ca_rotations, numbers.ca_rotations);
+        fill(&gauges.last_backups, numbers.backups);
+        fill(&gauges.terminating, numbers.terminating);
+        gauges.unwatched.set(numbers.unwatched);
+        gauges.healing.clear();
         for (name, reason) in numbers.healing {
             let (namespace, cluster) = name.split_once('/').unwrap_or_default();
             let labels = HealingLabels {
                 namespace: namespace.to_owned(),
                 cluster: cluster.to_owned(),
-                reason: Label(reason),
+                reason,
             };
-            self.healing.get_or_create(&labels).set(1);
+            gauges.healing.get_or_create(&labels).set(1);
         }
-        self.problems.clear();
+        gauges.problems.clear();
         for (name, problem) in numbers.problems {
             let (namespace, cluster) = name.split_once('/').unwrap_or_default();
             let labels = ProblemLabels {
                 namespace: namespace.to_owned(),
                 cluster: cluster.to_owned(),
-                condition: Label(problem.condition),
-                reason: Label(problem.reason),
+                condition: problem.condition,
+                reason: problem.reason,
             };
-            self.problems.get_or_create(&labels).set(1);
+            gauges.problems.get_or_create(&labels).set(1);
         }
-        self.conditions.clear();
+        gauges.conditions.clear();
         for (told, clusters) in numbers.conditions {
             let labels = ConditionLabels {
-                condition: Label(told.condition),
-                status: Label(told.status),
-                reason: Label(told.reason),
+                condition: told.condition,
+                status: told.status,
+                reason: told.reason,
             };
-            self.conditions.get_or_create(&labels).set(clusters);
+            gauges.conditions.get_or_create(&labels).set(clusters);
         }
         let mut text = String::new();
         // Writing to a String does not fail.
