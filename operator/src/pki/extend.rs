@@ -11,7 +11,9 @@ use super::request::{Subject, authority_name};
 use super::rotation::{Leaf, PAUSE, Validity};
 use super::users::{Signer, Wanted};
 use super::verify::{self, Maker, TrustedCa};
-use super::{CertificateState, Data, Expiry, LONGEST_PAUSE, MAX_CLOCK_SKEW, Secrets, anchors, issue, key, later};
+use super::{
+    CertificateState, Data, Expiry, LONGEST_PAUSE, MAX_CLOCK_SKEW, Secrets, anchors, issue, key, later, leaf_in,
+};
 
 #[cfg(test)]
 mod tests;
@@ -88,8 +90,7 @@ impl PresentCas {
     }
 
     fn verify(&self, data: &Data, subject: &Subject, maker: Maker) -> Option<Leaf> {
-        let certificate = text(data, key::CERTIFICATE);
-        verify::leaf(certificate, text(data, key::KEY), subject, &self.anchors, maker).ok()
+        leaf_in(data, subject, &self.anchors, maker).ok()
     }
 
     /// The state after the cluster's `own` certificates and those of its `users` were checked.

@@ -13,7 +13,7 @@ use super::anchors::{self, Exposure};
 use super::external::{ExternalInventory, ExternalStep, MOST_TRUSTED, Offer, Trust, decide};
 use super::rotation::{PAUSE, Pods};
 use super::verify::{self, Lineage, Maker, TrustedCa, VerifyError};
-use super::{Data, Expiry, MAX_CLOCK_SKEW, MOST_STEPS, PodTrust, Request, Secrets, SecretsPlan, key, later};
+use super::{Data, Expiry, MAX_CLOCK_SKEW, MOST_STEPS, PodTrust, Request, Secrets, SecretsPlan, key, later, leaf_in};
 
 /// The time within which a healthy issuer signs a certificate.
 const SOON: Duration = Duration::from_secs(30);
@@ -318,9 +318,7 @@ impl OwnSecrets {
     /// Combines these Secrets and the offers into the input of [`decide`].
     fn beside(&self, brought: &Offers, request: &Request, running: &PodTrust, now: Timestamp) -> ExternalInventory {
         let present = self.certificates.iter().filter_map(|(certificate, data)| {
-            let (text, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
-            let subject = request.subject(*certificate);
-            let leaf = verify::leaf(text, key, &subject, &self.trusted, Maker::Other(now));
+            let leaf = leaf_in(data, &request.subject(*certificate), &self.trusted, Maker::Other(now));
             Some((*certificate, leaf.ok()?))
         });
         let offers = brought.certificates.iter().map(|(certificate, brought)| {
@@ -397,12 +395,9 @@ fn verify_source(
     let data = source.data.as_ref().ok_or_else(|| problem("does not exist"))?;
     let authorities = verify::authorities(text(data, key::TRUSTED));
     let (shown, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
-    let subject = request.subject(certificate);
-    let leaf = verify::leaf(shown, key, &subject, known, Maker::Other(now));
-    let leaf = leaf.map_err(|flaw| {
-        let fits =
-            |other: &Certificate| verify::leaf(shown, key, &request.subject(*other), known, Maker::Other(now)).is_ok();
-        let other = Certificate::MOUNTED.into_iter().find(fits);
+    let verify_as = |which| leaf_in(data, &request.subject(which), known, Maker::Other(now));
+    let leaf = verify_as(certificate).map_err(|flaw| {
+        let other = Certificate::MOUNTED.into_iter().find(|other| verify_as(*other).is_ok());
         let hint = other.map(|it| {
             format!(
                 ", but would fit as the {} certificate: check whether two are swapped",

@@ -28,8 +28,8 @@ pub(crate) use self::external_secrets::{Issuance, Source, take};
 pub(crate) use self::progress::{Rotation, RotationStep};
 pub(crate) use self::request::{Request, Subject, domain_of_members};
 pub(crate) use self::rotation::later;
-use self::rotation::{Change, Inventory, Pods, Step, Validity};
-use self::verify::{Maker, TrustedCa};
+use self::rotation::{Change, Inventory, Leaf, Pods, Step, Validity};
+use self::verify::{Maker, TrustedCa, VerifyError};
 
 mod anchors;
 pub(crate) mod extend;
@@ -331,6 +331,12 @@ pub(crate) fn advance(
     })
 }
 
+/// Verifies the certificate and the key in a Secret's data.
+fn leaf_in(data: &Data, subject: &Subject, trusted: &[TrustedCa], maker: Maker) -> Result<Leaf, VerifyError> {
+    let text = |key| external_secrets::text(data, key);
+    verify::leaf(text(key::CERTIFICATE), text(key::KEY), subject, trusted, maker)
+}
+
 /// A working copy of the Secrets' data.
 struct Store {
     authority: Data,
@@ -378,14 +384,7 @@ impl Store {
         let signer = own(key::CERTIFICATE, key::KEY);
         let next = own(key::NEXT_CERTIFICATE, key::NEXT_KEY);
         let leaves = self.certificates.iter().filter_map(|(certificate, data)| {
-            let subject = request.subject(*certificate);
-            let leaf = verify::leaf(
-                data.get(key::CERTIFICATE)?,
-                data.get(key::KEY)?,
-                &subject,
-                &self.trusted,
-                Maker::Operator,
-            );
+            let leaf = leaf_in(data, &request.subject(*certificate), &self.trusted, Maker::Operator);
             Some((*certificate, leaf.ok()?))
         });
         let trust = trust_digest(self.bundle().as_bytes());
@@ -462,11 +461,7 @@ impl Store {
         for data in self.certificates.values_mut().chain([&mut self.authority]) {
             // After a switch from external certificates, clients keep their roots until the rotation ends.
             let has_roots = !is_alone && !external_secrets::text(data, key::ANCHORS).is_empty();
-            let kept = if has_roots {
-                external_secrets::text(data, key::TRUSTED)
-            } else {
-                ""
-            };
+            let kept = external_secrets::text(data, key::TRUSTED);
             let wider = has_roots.then(|| external_secrets::bundle(&verify::authorities(&format!("{bundle}{kept}"))));
             anchors::store(data, bundle, wider.as_deref().unwrap_or(bundle));
         }

@@ -9,7 +9,7 @@ use muster_api::protocol::names::Certificate;
 
 use super::external_secrets::text;
 use super::verify::{self, Maker, VerifyError};
-use super::{Data, Request, Secrets, Source, key};
+use super::{Data, Request, Secrets, Source, key, leaf_in};
 
 /// Whether the request for a Certificate's current spec was denied or has failed. A request that is pending, for
 /// example because the issuer does not exist yet, has not.
@@ -38,10 +38,9 @@ pub(crate) fn are_refused(request: &Request, own: &Secrets, issued: &Source, den
     let Some(data) = issued.data.as_ref().filter(|data| has_them(data)) else {
         return denied;
     };
-    let (shown, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
     let authorities = verify::authorities(text(data, key::TRUSTED));
     let subject = request.subject(Certificate::Server);
-    let leaf = verify::leaf(shown, key, &subject, &authorities, Maker::Other(now));
+    let leaf = leaf_in(data, &subject, &authorities, Maker::Other(now));
     !authorities.is_empty() && leaf == Err(VerifyError::Signer)
 }
 

@@ -21,7 +21,7 @@ use super::external_secrets::{bundle, text};
 use super::request::Subject;
 use super::rotation::{CaId, Leaf, Validity};
 use super::verify::{self, Maker, TrustedCa, VerifyError};
-use super::{Data, Request, Secrets, anchors, issue, key, later};
+use super::{Data, Request, Secrets, anchors, issue, key, later, leaf_in};
 
 #[cfg(test)]
 mod tests;
@@ -140,8 +140,7 @@ impl UserTrust {
                 ..Renewal::default()
             });
         };
-        let (shown, key) = (text(present, key::CERTIFICATE), text(present, key::KEY));
-        let found = verify::leaf(shown, key, &subject, &self.anchors, Maker::Operator).ok();
+        let found = leaf_in(present, &subject, &self.anchors, Maker::Operator).ok();
         let is_current = |found: &Leaf| {
             let life = found.life;
             let is_due = life.is_early(now) || life.renewal() <= now || later(life.begins, wanted.life) != life.ends;
@@ -214,6 +213,5 @@ impl UserTrust {
 }
 
 fn leaf(data: &Data, subject: &Subject, anchors: &[TrustedCa], now: Timestamp) -> Result<Leaf, VerifyError> {
-    let (shown, key) = (text(data, key::CERTIFICATE), text(data, key::KEY));
-    verify::leaf(shown, key, subject, anchors, Maker::Other(now))
+    leaf_in(data, subject, anchors, Maker::Other(now))
 }
