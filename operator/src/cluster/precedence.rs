@@ -15,6 +15,7 @@ use muster_api::protocol::workload;
 use muster_api::values::version::MinorVersion;
 
 use super::observe::ObservedCluster;
+use super::observe::birth_record::parsed;
 
 /// A change to a cluster that takes several steps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -175,8 +176,7 @@ impl UnderWay {
         let (set, size) = (observed.own_set(), i64::from(observed.cluster.spec.size));
         let replicas = set.map_or(size, |set| workload::replicas(set).into());
         let annotation = |key: &str| set.and_then(|set| set.annotations().get(key));
-        let data = observed.own_record().and_then(|record| record.data.as_ref());
-        let record = data.and_then(|data| BirthRecord::from_data(data).ok());
+        let record = parsed(observed.own_record());
         let record_shows = |sign: &dyn Fn(&BirthRecord) -> bool| record.as_ref().is_some_and(sign);
         let recovers = record_shows(&|record| {
             let reports_outage = |seat: &SeatStatus| seat.outage.is_some() && seat.outage == record.recover;

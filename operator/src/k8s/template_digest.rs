@@ -67,10 +67,7 @@ fn of_template(template: &PodTemplateSpec) -> String {
         if let Some(annotations) = &mut metadata.annotations {
             annotations.remove(RESTARTED_AT);
         }
-        metadata.annotations = metadata
-            .annotations
-            .take()
-            .filter(|annotations| !annotations.is_empty());
+        metadata.annotations.take_if(|annotations| annotations.is_empty());
     }
     digest(&template)
 }

@@ -5,13 +5,12 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::crd::inherited::{INHERITED, InheritedMetadata};
-use muster_api::protocol::names::CLAIM_TEMPLATE;
 use muster_api::protocol::workload::replicas;
 use muster_api::quantity;
 
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::ObservedCluster;
-use crate::cluster::observe::stateful_set::template_size;
+use crate::cluster::observe::stateful_set::{claim_template, template_size};
 use crate::cluster::plan::size::SizePlan;
 
 /// The PVCs to create before the StatefulSet is scaled up.
@@ -26,15 +25,10 @@ pub(super) fn of_new_seats(
     let smaller = template_size(set)
         .zip(quantity(&pvc.size))
         .is_some_and(|(there, wanted)| there < wanted);
-    let templates = set
-        .spec
-        .iter()
-        .flat_map(|spec| spec.volume_claim_templates.iter().flatten());
-    let mut templates = templates.filter(|template| template.metadata.name.as_deref() == Some(CLAIM_TEMPLATE));
     let is_outdated = |template: &&PersistentVolumeClaim| {
         smaller || InheritedMetadata::of(&template.metadata) != cluster.spec.inherited_by_pvcs()
     };
-    let Some(template) = templates.next().filter(is_outdated) else {
+    let Some(template) = set.spec.as_ref().and_then(claim_template).filter(is_outdated) else {
         return Vec::new();
     };
     let is_missing = |seat: &u32| observed.pvcs.iter().all(|pvc| pvc.seat != *seat);

@@ -94,7 +94,7 @@ impl ExistingData {
         }
         let transport = wanted.tls.as_ref().map(Tls::transport);
         if transport.is_none_or(|transport| self.reached.comes_before(transport)) {
-            wanted.tls = self.reached.default_tls().map_err(Invalid::UnknownTransport)?;
+            wanted.tls = self.reached.default_tls()?;
         }
         let mut spec = self.validate(cluster, &wanted)?;
         let target = Target {

@@ -130,13 +130,7 @@ impl DesiredCluster {
         prerequisites: Prerequisites,
         defaults: PodDefaults<'_>,
     ) -> Self {
-        let Prerequisites {
-            upgrade_backup,
-            certificates,
-            root_problem,
-            client_problem,
-            user_state,
-        } = prerequisites;
+        let certificates = prerequisites.certificates;
         let input = SwitchInput {
             spec: &spec,
             reached: existing.reached,
@@ -155,13 +149,13 @@ impl DesiredCluster {
             predecessors: existing.predecessors.clone(),
             versions,
             version_to_record: existing.version.to_record(spec.version),
-            upgrade_backup,
+            upgrade_backup: prerequisites.upgrade_backup,
             certificates: certificates.filter(|_| spec.tls.is_some() || switch.pods.has_tls()),
             trust: trust.filter(|_| switch.pods.has_tls()),
             auth_wish: auth::request(&spec, existing.reached, switch.pods, published),
-            root_problem,
-            client_problem,
-            user_state,
+            root_problem: prerequisites.root_problem,
+            client_problem: prerequisites.client_problem,
+            user_state: prerequisites.user_state,
             switch,
             spec,
         }

@@ -16,14 +16,14 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::ResourceExt;
 use muster_api::crd::status::{EtcdClusterStatus, MemberStatus};
 use muster_api::crd::tls::{PlaintextClients, Tls};
-use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::transport::{PeerListener, Transport};
 use muster_api::protocol::workload::{self, PEER_LISTENER};
 
+use crate::cluster::observe::birth_record::parsed;
 use crate::cluster::observe::stateful_set::{last_applied_template, revision};
 use crate::cluster::observe::{ObservedCluster, PodView};
 use crate::cluster::spec::ValidSpec;
-use crate::cluster::spec::invalid::{TransportSkip, UnknownTransport};
+use crate::cluster::spec::invalid::{Invalid, TransportSkip};
 use crate::k8s::template;
 use crate::pki::CertificateState;
 
@@ -66,7 +66,7 @@ impl MemberTransport {
         if !formed {
             return Self::NoData(present.unwrap_or(Transport::Tls));
         }
-        let recorded = || Some(BirthRecord::from_data(record?.data.as_ref()?).ok()?.transport);
+        let recorded = || Some(parsed(record)?.transport);
         let known = || recorded().or_else(|| of_members(members)).map(Self::ByRecord);
         let unsaid = if holds_data { Self::Unknown } else { Self::default() };
         present.map(Self::ByPods).or_else(known).unwrap_or(unsaid)
@@ -76,10 +76,10 @@ impl MemberTransport {
     ///
     /// # Errors
     /// The transport is unknown.
-    pub(crate) fn default_tls(self) -> Result<Option<Tls>, UnknownTransport> {
+    pub(crate) fn default_tls(self) -> Result<Option<Tls>, Invalid> {
         let from = match self {
             Self::NoData(from) | Self::ByPods(from) | Self::ByRecord(from) => from,
-            Self::Unknown => return Err(UnknownTransport),
+            Self::Unknown => return Err(Invalid::UnknownTransport),
         };
         Ok(from.has_tls().then(|| Tls {
             plaintext_clients: match from {
@@ -305,7 +305,6 @@ impl Switch<'_> {
 }
 
 fn to_record(observed: &ObservedCluster, pods: Transport) -> Option<Transport> {
-    let record = observed.record.as_ref()?.data.as_ref()?;
-    let recorded = BirthRecord::from_data(record).ok()?.transport;
+    let recorded = parsed(observed.record.as_ref())?.transport;
     (recorded != pods).then_some(pods)
 }

@@ -7,6 +7,11 @@ use muster_api::protocol::birth::{BirthRecord, Founding};
 use muster_api::protocol::names::Names;
 use muster_api::values::id::HexId;
 
+/// The content of a birth record, if it has data that can be read.
+pub(crate) fn parsed(record: Option<&ConfigMap>) -> Option<BirthRecord> {
+    BirthRecord::from_data(record?.data.as_ref()?).ok()
+}
+
 /// The parse error of a birth record that agents cannot read.
 pub(crate) fn damage(record: &ConfigMap) -> Option<String> {
     let data = record.data.clone().unwrap_or_default();
@@ -31,7 +36,7 @@ pub(crate) fn awaits_snapshot(names: &Names, record: Option<&ConfigMap>, publish
 
 /// The ID of the etcd cluster that an administrator has abandoned, until another cluster replaces it.
 pub(crate) fn given_up(record: Option<&ConfigMap>) -> Option<HexId> {
-    let record = BirthRecord::from_data(record?.data.as_ref()?).ok()?;
+    let record = parsed(record)?;
     record.abandoned.filter(|_| record.is_given_up())
 }
 

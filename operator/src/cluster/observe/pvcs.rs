@@ -150,10 +150,7 @@ pub(super) async fn read(
 
 /// The seats whose PVCs have to be read by name.
 fn unseen(pvcs: &[PvcView], pods: &[PodView], all: bool) -> impl Iterator<Item = u32> {
-    let runs = |seat: &u32| {
-        pods.iter()
-            .any(|pod| pod.seat == *seat && (pod.ready || pod.node.is_some()))
-    };
+    let runs = |seat: &u32| pods.iter().any(|pod| pod.seat == *seat && pod.may_run());
     let seen = |seat: &u32| pvcs.iter().any(|pvc| pvc.seat == *seat);
     (0..MAX_SIZE as u32).filter(move |seat| !seen(seat) && (all || runs(seat)))
 }

@@ -10,7 +10,6 @@ use muster_api::protocol::workload::VERSION;
 use muster_api::quantity;
 use muster_api::values::version::Version;
 
-use crate::cluster::observe::stateful_set;
 use crate::cluster::spec::PvcPlan;
 use crate::k8s::template::image;
 use crate::k8s::template_digest;
@@ -39,16 +38,16 @@ pub(crate) fn template_version(set: &StatefulSet) -> Option<Version> {
     noted.or_else(|| Version::of_image(&image(set)?))
 }
 
+/// The StatefulSet's template for the seats' PVCs.
+pub(crate) fn claim_template(spec: &StatefulSetSpec) -> Option<&PersistentVolumeClaim> {
+    let mut templates = spec.volume_claim_templates.iter().flatten();
+    templates.find(|pvc| pvc.metadata.name.as_deref() == Some(CLAIM_TEMPLATE))
+}
+
 /// The size and storage class of the StatefulSet's PVC template.
 pub(crate) fn pvc_template(spec: &StatefulSetSpec) -> Option<PvcPlan> {
-    let templates = spec.volume_claim_templates.iter().flatten();
-    let data = |pvc: &&PersistentVolumeClaim| pvc.metadata.name.as_deref() == Some(CLAIM_TEMPLATE);
-    let template = templates.into_iter().find(data)?;
-    let spec = template.spec.as_ref()?;
-    let requests = spec
-        .resources
-        .as_ref()
-        .and_then(|resources| resources.requests.as_ref());
+    let spec = claim_template(spec)?.spec.as_ref()?;
+    let requests = spec.resources.as_ref()?.requests.as_ref();
     Some(PvcPlan {
         size: requests?.get("storage")?.0.clone(),
         class: spec.storage_class_name.clone(),
@@ -57,5 +56,5 @@ pub(crate) fn pvc_template(spec: &StatefulSetSpec) -> Option<PvcPlan> {
 
 /// The storage request of the StatefulSet's PVC template, in bytes.
 pub(crate) fn template_size(set: &StatefulSet) -> Option<f64> {
-    quantity(&stateful_set::pvc_template(set.spec.as_ref()?)?.size)
+    quantity(&pvc_template(set.spec.as_ref()?)?.size)
 }

@@ -33,13 +33,8 @@ pub(crate) fn plan(
     published: &EtcdClusterStatus,
     size: &SizePlan,
 ) -> CleanupPlan {
-    let left = Leftovers {
-        cluster,
-        observed,
-        published,
-        size,
-    };
-    let (pvcs, question) = left.pvcs();
+    let left = leftover_pvcs(cluster, observed, published, size);
+    let (pvcs, question) = confirmed(left, observed, published);
     let seats = seat_entries(&cluster.spec.names, &published.seats, size.replicas, &observed.pods);
     CleanupPlan {
         pvcs,
@@ -48,57 +43,53 @@ pub(crate) fn plan(
     }
 }
 
-/// The facts that the cleanup depends on.
-struct Leftovers<'a> {
-    cluster: &'a DesiredCluster,
-    observed: &'a ObservedCluster,
-    published: &'a EtcdClusterStatus,
-    size: &'a SizePlan,
+/// The PVCs to delete, and the confirmation request for the StatefulSet.
+///
+/// The published members may be stale, because the agent that publishes them may be cut off from the API server. So
+/// once the seats' pods are gone, the operator requests a fresh list, and deletes nothing until
+/// `status.membersConfirmed` echoes the request. No clock or timeout is involved.
+fn confirmed(
+    left: Vec<Leftover>,
+    observed: &ObservedCluster,
+    published: &EtcdClusterStatus,
+) -> (Vec<Leftover>, Option<String>) {
+    let Some(set) = &observed.set else {
+        return Default::default();
+    };
+    let question = workload::question_for(set);
+    let asked = question.is_some() && workload::question(set) == question.as_deref();
+    if left.is_empty() {
+        // A request that is still valid is kept. It is removed once the StatefulSet has a new generation.
+        return (left, question.filter(|_| asked));
+    }
+    let answered = asked && published.members_confirmed == question;
+    (if answered { left } else { Vec::new() }, question)
 }
 
-impl Leftovers<'_> {
-    /// The PVCs to delete, and the confirmation request for the StatefulSet.
-    ///
-    /// The published members may be stale, because the agent that publishes them may be cut off from the API server. So
-    /// once the seats' pods are gone, the operator requests a fresh list, and deletes nothing until
-    /// `status.membersConfirmed` echoes the request. No clock or timeout is involved.
-    fn pvcs(&self) -> (Vec<Leftover>, Option<String>) {
-        let Some(set) = &self.observed.set else {
-            return Default::default();
-        };
-        let question = workload::question_for(set);
-        let asked = question.is_some() && workload::question(set) == question.as_deref();
-        let left = self.leftover_pvcs();
-        if left.is_empty() {
-            // A request that is still valid is kept. It is removed once the StatefulSet has a new generation.
-            return (left, question.filter(|_| asked));
-        }
-        let answered = asked && self.published.members_confirmed == question;
-        (if answered { left } else { Vec::new() }, question)
+/// The PVCs of seats that were scaled away: the cluster used them, the gate permits their deletion, and
+/// no pod beyond the replicas is left. Empty during hibernation.
+fn leftover_pvcs(
+    cluster: &DesiredCluster,
+    observed: &ObservedCluster,
+    published: &EtcdClusterStatus,
+    plan: &SizePlan,
+) -> Vec<Leftover> {
+    let settled = plan.step == SizeStep::Keep && plan.replicas > 0;
+    let pods_left = observed.pods.iter().any(|pod| pod.seat >= plan.replicas);
+    let known = published.cluster_id.is_some() && cluster.spec.pvc.is_some();
+    if cluster.spec.when_scaled == Retention::Retain || !settled || pods_left || !known {
+        return Vec::new();
     }
-
-    /// The PVCs of seats that were scaled away: the cluster used them, the gate permits their deletion, and
-    /// no pod beyond the replicas is left. Empty during hibernation.
-    fn leftover_pvcs(&self) -> Vec<Leftover> {
-        let (plan, pods) = (self.size, &self.observed.pods);
-        let cluster_id = self.published.cluster_id;
-        let settled = plan.step == SizeStep::Keep && plan.replicas > 0;
-        let pods_left = pods.iter().any(|pod| pod.seat >= plan.replicas);
-        let known = cluster_id.is_some() && self.cluster.spec.pvc.is_some();
-        if self.cluster.spec.when_scaled == Retention::Retain || !settled || pods_left || !known {
-            return Vec::new();
-        }
-        let left = |pvc: &&PvcView| {
-            pvc.seat >= plan.replicas
-                && pvc.labelled
-                && pvc.used_by == cluster_id
-                && !pvc.deleted
-                && !pvc.is_owned_by_others(self.cluster.spec.owner_uid())
-        };
-        let copies = copies::of(self.observed, self.published);
-        let permitted = |pvc: &PvcView| Some((pvc.clone(), copies.permit(Act::DeleteLeftover(pvc.seat)).ok()?.pvc?));
-        self.observed.pvcs.iter().filter(left).filter_map(permitted).collect()
-    }
+    let left = |pvc: &&PvcView| {
+        pvc.seat >= plan.replicas
+            && pvc.labelled
+            && pvc.used_by == published.cluster_id
+            && !pvc.deleted
+            && !pvc.is_owned_by_others(cluster.spec.owner_uid())
+    };
+    let copies = copies::of(observed, published);
+    let permitted = |pvc: &PvcView| Some((pvc.clone(), copies.permit(Act::DeleteLeftover(pvc.seat)).ok()?.pvc?));
+    observed.pvcs.iter().filter(left).filter_map(permitted).collect()
 }
 
 /// The status entries of seats beyond the replicas whose pods are gone, or were scaled away with a lost node. No agent is

@@ -11,10 +11,8 @@ use crate::cluster::spec::PvcPlan;
 
 /// The status message, if PVCs from the StatefulSet's template cannot be expanded to match the spec.
 pub(crate) fn outdated(cluster: &DesiredCluster, set: &StatefulSet) -> Option<String> {
-    let (there, wanted) = (
-        stateful_set::pvc_template(set.spec.as_ref()?)?,
-        cluster.spec.pvc.as_ref()?,
-    );
+    let there = stateful_set::pvc_template(set.spec.as_ref()?)?;
+    let wanted = cluster.spec.pvc.as_ref()?;
     (!there.can_become(wanted)).then(|| {
         format!(
             "Volumes were created with {}, but spec.storage requests {}. To change them, replace the members one at a \

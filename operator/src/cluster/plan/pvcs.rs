@@ -23,7 +23,7 @@ use crate::cluster::observe::{ObservedCluster, PvcView};
 use crate::k8s::ownership;
 
 /// A change to a PVC's metadata.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct PvcUpdate {
     pub(crate) name: String,
     /// The resource version that the change is based on.

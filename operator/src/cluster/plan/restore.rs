@@ -24,7 +24,7 @@ use muster_api::crd::backup::{BackupPhase, EtcdBackupSpec};
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::digest;
 use muster_api::protocol::backup_result::BackupResult;
-use muster_api::protocol::birth::{BirthRecord, Founding, key};
+use muster_api::protocol::birth::{Founding, key};
 use muster_api::protocol::names::{BACKUP_OF, Names, RESTORE_INSTEAD_OF};
 use muster_api::protocol::snapshot_source::INSTEAD_OF_ANY;
 use muster_api::protocol::workload::POD_PLAN;
@@ -37,6 +37,7 @@ use crate::backup::job::observe::{JobEnd, JobView};
 use crate::backup::job::resources::ResourceBounds;
 use crate::backup::job::restore::RestoreStep;
 use crate::backup::run::stored::StoredBackup;
+use crate::cluster::observe::birth_record::parsed;
 use crate::k8s::ownership::{belongs_to, controller};
 
 #[cfg(test)]
@@ -276,9 +277,7 @@ enum Stage {
 
 impl Stage {
     fn of(record: Option<&ConfigMap>) -> Self {
-        let data = record.and_then(|record| record.data.as_ref());
-        let record = data.and_then(|data| BirthRecord::from_data(data).ok());
-        match record.map(|record| record.effective()) {
+        match parsed(record).map(|record| record.effective()) {
             Some(record) if matches!(record.phase, Founding::Formed(_)) => Self::Formed,
             // In a recovery, the snapshot is already on the founder's volume.
             Some(record) if record.snapshot.is_some() && record.predecessors.is_empty() => Self::Awaited,

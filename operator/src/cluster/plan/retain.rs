@@ -36,11 +36,7 @@ impl RetainPlan {
                         name: pvc.name.clone(),
                         resource_version: pvc.resource_version.clone(),
                         owners: without(&pvc.owners, uid)?,
-                        used_by: None,
-                        size: None,
-                        last_pod: None,
-                        label: None,
-                        inherited: None,
+                        ..PvcUpdate::default()
                     })
                 })
                 .collect(),

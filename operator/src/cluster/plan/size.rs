@@ -77,6 +77,10 @@ pub(crate) struct SizePlan {
 }
 
 impl SizePlan {
+    fn with_shrink(self, shrink: Option<Shrink>) -> Self {
+        Self { shrink, ..self }
+    }
+
     /// The plan that keeps the present `replicas` instead. It withdraws an announced shrink, so seats that have left rejoin.
     pub(super) fn held_at(self, replicas: u32) -> Self {
         Self {
@@ -93,29 +97,6 @@ impl SizePlan {
     }
 }
 
-/// A step and its values, decided for a size in effect.
-struct SizeDecision {
-    step: SizeStep,
-    replicas: u32,
-    shrink: Option<Shrink>,
-    why: String,
-}
-
-impl SizeDecision {
-    fn new(step: SizeStep, replicas: u32, why: impl Into<String>) -> Self {
-        Self {
-            step,
-            replicas,
-            shrink: None,
-            why: why.into(),
-        }
-    }
-
-    fn with_shrink(self, shrink: Option<Shrink>) -> Self {
-        Self { shrink, ..self }
-    }
-}
-
 /// Decides the next step.
 pub(crate) fn plan(input: &SizeInput) -> SizePlan {
     let Some(set) = input.set else {
@@ -123,16 +104,7 @@ pub(crate) fn plan(input: &SizeInput) -> SizePlan {
     };
     let adopt = adopted(input, set).filter(|_| !input.reverts);
     let size = adopt.unwrap_or(input.size);
-    let sizing = Sizing { input, set, size };
-    let decision = sizing.decide();
-    SizePlan {
-        step: decision.step,
-        adopt: adopt.filter(|size| *size != input.size),
-        size,
-        replicas: decision.replicas,
-        shrink: decision.shrink,
-        why: decision.why,
-    }
+    Sizing { input, set, size }.decide()
 }
 
 /// Plans a new StatefulSet. It first adopts all orphaned pods; any surplus then leaves in a normal shrink.
@@ -175,16 +147,28 @@ struct Sizing<'a> {
 }
 
 impl Sizing<'_> {
-    fn decide(&self) -> SizeDecision {
+    /// A step for the size in effect, which is adopted if it differs from the spec.
+    fn step(&self, step: SizeStep, replicas: u32, why: impl Into<String>) -> SizePlan {
+        SizePlan {
+            step,
+            adopt: (self.size != self.input.size).then_some(self.size),
+            size: self.size,
+            replicas,
+            shrink: None,
+            why: why.into(),
+        }
+    }
+
+    fn decide(&self) -> SizePlan {
         let (size, replicas) = (self.size, self.set.replicas);
         match (size, replicas) {
-            (0, 0) => SizeDecision::new(SizeStep::Keep, 0, "The cluster is hibernated and has no pods."),
-            (0, _) => SizeDecision::new(
+            (0, 0) => self.step(SizeStep::Keep, 0, "The cluster is hibernated and has no pods."),
+            (0, _) => self.step(
                 SizeStep::Hibernate,
                 0,
                 "Hibernating the cluster: stopping its pods without removing members.",
             ),
-            (_, 0) => SizeDecision::new(
+            (_, 0) => self.step(
                 SizeStep::Wake,
                 size,
                 format!("Resuming from hibernation with {}.", pods(size)),
@@ -193,7 +177,7 @@ impl Sizing<'_> {
         }
     }
 
-    fn awake(&self) -> SizeDecision {
+    fn awake(&self) -> SizePlan {
         let (size, replicas) = (self.size, self.set.replicas);
         if let Some((voters, enough)) = self.stranded() {
             let need = enough.max(size);
@@ -201,15 +185,15 @@ impl Sizing<'_> {
                 "Quorum is lost: the cluster has {voters} voters but {}. Raising replicas to {need}.",
                 pods(replicas)
             );
-            return SizeDecision::new(SizeStep::Rescue, need, why);
+            return self.step(SizeStep::Rescue, need, why);
         }
         if size > replicas {
             let why = format!("Scaling up from {replicas} to {size} pods.");
-            return SizeDecision::new(SizeStep::Grow, size, why);
+            return self.step(SizeStep::Grow, size, why);
         }
         if size == replicas {
             let why = format!("The cluster has the desired {}.", pods(replicas));
-            return SizeDecision::new(SizeStep::Keep, replicas, why);
+            return self.step(SizeStep::Keep, replicas, why);
         }
         self.shrink()
     }
@@ -243,11 +227,11 @@ impl Sizing<'_> {
         (enough > replicas).then_some((voters, enough))
     }
 
-    fn shrink(&self) -> SizeDecision {
+    fn shrink(&self) -> SizePlan {
         let (size, replicas) = (self.size, self.set.replicas);
         if !self.input.formed {
             let why = format!("The cluster was never bootstrapped: lowering replicas from {replicas} to {size}.");
-            return SizeDecision::new(SizeStep::Lower, size, why);
+            return self.step(SizeStep::Lower, size, why);
         }
         let announced = self.set.shrink.filter(|shrink| shrink.from() == replicas);
         let shrink = Shrink::new(replicas, size);
@@ -256,14 +240,14 @@ impl Sizing<'_> {
             if self.input.members.is_empty() {
                 // For example, the StatefulSet was just taken over.
                 let why = "Waiting for the member list before removing pods.";
-                return SizeDecision::new(SizeStep::AwaitMembers, replicas, why).with_shrink(shrink);
+                return self.step(SizeStep::AwaitMembers, replicas, why).with_shrink(shrink);
             }
             if leaving.is_empty() {
                 let why = format!("The surplus members have left: lowering replicas from {replicas} to {size}.");
-                return SizeDecision::new(SizeStep::Lower, size, why);
+                return self.step(SizeStep::Lower, size, why);
             }
             let why = format!("{} before the pods are deleted.", must_leave(&leaving));
-            return SizeDecision::new(SizeStep::AwaitMembers, replicas, why).with_shrink(shrink);
+            return self.step(SizeStep::AwaitMembers, replicas, why).with_shrink(shrink);
         }
         // Reducing an announced shrink needs no wait.
         let spared = announced.is_some_and(|announced| announced.to() < size);
@@ -273,7 +257,7 @@ impl Sizing<'_> {
                 "Waiting to scale down from {replicas} to {size} until the remaining seats are ready; {}.",
                 not_ready(&unready)
             );
-            return SizeDecision::new(SizeStep::AwaitReady, replicas, why).with_shrink(announced);
+            return self.step(SizeStep::AwaitReady, replicas, why).with_shrink(announced);
         }
         let why = format!("Scaling down from {replicas} to {size}: members leave before their pods are deleted.");
         let why = if replicas > MAX_SIZE as u32 {
@@ -284,7 +268,7 @@ impl Sizing<'_> {
         } else {
             why
         };
-        SizeDecision::new(SizeStep::AnnounceShrink, replicas, why).with_shrink(shrink)
+        self.step(SizeStep::AnnounceShrink, replicas, why).with_shrink(shrink)
     }
 
     /// Whether the seat is ready and reports no lost quorum. Pod readiness lags behind that report.
@@ -320,8 +304,9 @@ fn not_ready(seats: &[u32]) -> String {
     }
 }
 
-fn listed(seats: &[u32]) -> String {
-    let texts: Vec<String> = seats.iter().map(ToString::to_string).collect();
+/// The items as a list in a sentence, such as `0, 1 and 2`.
+pub(crate) fn listed(items: &[impl ToString]) -> String {
+    let texts: Vec<String> = items.iter().map(ToString::to_string).collect();
     match texts.split_last() {
         Some((last, rest)) if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
         _ => texts.concat(),

@@ -62,10 +62,8 @@ pub(super) async fn advance(context: &Context, observed: &ObservedCluster) -> Re
 
 /// Reads the source of a new order.
 async fn sources(context: &Context, observed: &ObservedCluster) -> Result<Sources, ReconcileError> {
-    let (namespace, cluster) = (
-        observed.cluster.namespace().unwrap_or_default(),
-        observed.cluster.name_any(),
-    );
+    let namespace = observed.cluster.namespace().unwrap_or_default();
+    let cluster = observed.cluster.name_any();
     let order = rollback::new_order(observed).and_then(|text| text.parse::<Order>().ok());
     let mut sources = Sources::default();
     match order.map(|order| order.source) {

@@ -145,8 +145,12 @@ pub(crate) enum Invalid {
     #[error("{0}")]
     Transport(TransportSkip),
     /// The spec omits `tls`, and the transport of the existing members is unknown.
-    #[error("{0}")]
-    UnknownTransport(UnknownTransport),
+    #[error(
+        "existing volumes hold cluster data, but no StatefulSet or birth record shows whether the members use TLS, and \
+         the wrong setting would disconnect them: set spec.tls to {{mode: Auto}} if they do, otherwise to \
+         {{mode: Disabled}}"
+    )]
+    UnknownTransport,
     /// Authentication is enabled without mandatory TLS. etcd identifies agents by their client certificates.
     #[error(
         "spec.auth.enabled requires TLS for all clients: set it to false, or set spec.tls to a mode other than \
@@ -156,20 +160,6 @@ pub(crate) enum Invalid {
     /// The EtcdCluster has no name, namespace or UID yet.
     #[error("the EtcdCluster has no name, namespace or UID yet")]
     Unstored,
-}
-
-/// The spec omits `tls`, and nothing shows whether the members of the existing data use TLS.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct UnknownTransport;
-
-impl fmt::Display for UnknownTransport {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(
-            "existing volumes hold cluster data, but no StatefulSet or birth record shows whether the members use \
-             TLS, and the wrong setting would disconnect them: set spec.tls to {mode: Auto} if they do, otherwise to \
-             {mode: Disabled}",
-        )
-    }
 }
 
 /// The spec asks for two steps of a TLS switch at once, or turns TLS off while there is no pod template to switch from.

@@ -21,6 +21,14 @@ pub(super) fn auth(spec: &EtcdClusterSpec, transport: Transport) -> Result<Optio
     }
 }
 
+/// The Secrets that Muster or cert-manager writes for the cluster itself.
+pub(super) fn managed_secrets(names: &Names) -> Vec<String> {
+    let mut own = names.secrets();
+    own.extend(Certificate::ALL.map(|certificate| names.issued(certificate)));
+    own.extend([names.root_password(), names.token_key()]);
+    own
+}
+
 /// The certificate settings; `None` if TLS is disabled.
 ///
 /// # Errors
@@ -36,14 +44,7 @@ pub(super) fn plan(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<Opti
         }
         TlsMode::Secrets => {
             let secrets = tls.secret_names.clone().ok_or(TlsError::Missing("secretNames"))?;
-            let names = Names::new(cluster.name_any());
-            let issued = Certificate::ALL.map(|certificate| names.issued(certificate));
-            let own = [
-                &names.secrets()[..],
-                &issued,
-                &[names.root_password(), names.token_key()],
-            ]
-            .concat();
+            let own = managed_secrets(&Names::new(cluster.name_any()));
             let SecretNames { server, peer, agent } = &secrets;
             if let Some(name) = [server, peer, agent].into_iter().find(|name| own.contains(name)) {
                 return Err(TlsError::OwnSecret(name.clone()));

@@ -11,7 +11,7 @@ use muster_api::crd::users::{
     Authentication, MAX_NAME_BYTES, Permission, RESERVED_PREFIXES, SecretEntry, User, UserSecret, entry, issued_name,
 };
 use muster_api::protocol::declared_users::{self, Grant};
-use muster_api::protocol::names::{Certificate, GROUP, Names};
+use muster_api::protocol::names::{GROUP, Names};
 use serde::Serialize;
 
 use super::dns_name::is_subdomain;
@@ -104,13 +104,8 @@ fn holders<'a>(cluster: &EtcdCluster, spec: &'a EtcdClusterSpec, names: &Names) 
 }
 
 fn own_secrets(names: &Names, spec: &EtcdClusterSpec) -> BTreeSet<String> {
-    let mut own = BTreeSet::from([
-        names.root_password(),
-        names.token_key(),
-        declared_users::secret_name(names),
-    ]);
-    own.extend(names.secrets());
-    own.extend(Certificate::ALL.map(|certificate| names.issued(certificate)));
+    let mut own = BTreeSet::from_iter(super::tls::managed_secrets(names));
+    own.insert(declared_users::secret_name(names));
     own.extend(spec.users.iter().map(|user| issued_name(names, &user.name)));
     if let Some(provided) = spec.tls.as_ref().and_then(|tls| tls.secret_names.clone()) {
         own.extend([provided.server, provided.peer, provided.agent]);

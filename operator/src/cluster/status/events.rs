@@ -7,43 +7,19 @@ use muster_api::reasons::Reason;
 
 use crate::cluster::plan::size::{SizePlan, SizeStep};
 use crate::k8s::conditions::{
-    ADDRESS_UNCOVERED, HEALING, QUOTA_EXCEEDS_VOLUME, SLOW_DISK, SUSPECT_QUANTITY, VOLUME_TERMINATING,
-};
-use crate::k8s::conditions::{
-    AGENTS_OUTDATED, CA_ROTATION, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED, EVEN_SIZE, IMAGE_INCOMPLETE,
-    NOT_RESTORED, PAUSED, QUORUM_LOST, READY, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY,
-    VERSION_MISMATCH, VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
+    AGENTS_OUTDATED, ARCHIVING, AVAILABLE, BACKED_UP, CA_ROTATION, CERTIFICATES_EXPIRING, PAUSED, PLAIN_TEXT, READY,
+    RECONCILING, SEATS_SILENT, STALLED, VOLUMES_TOO_SMALL, previous,
 };
 use crate::k8s::events::{event, named_event};
 
-/// The conditions that cause an Event when they become true.
-const NOTED: &[(&str, EventType)] = &[
-    (READY, EventType::Normal),
-    (DEGRADED, EventType::Warning),
-    (QUORUM_LOST, EventType::Warning),
-    (STALLED, EventType::Warning),
-    (PAUSED, EventType::Normal),
-    (HEALING, EventType::Warning),
-    (AGENTS_OUTDATED, EventType::Normal),
-    (CA_ROTATION, EventType::Warning),
-    (CLOCK_SKEW, EventType::Warning),
-    (DATABASE_NEARLY_FULL, EventType::Warning),
-    (IMAGE_INCOMPLETE, EventType::Warning),
-    (NOT_RESTORED, EventType::Warning),
-    (QUOTA_EXCEEDS_VOLUME, EventType::Warning),
-    (SUSPECT_QUANTITY, EventType::Warning),
-    (ADDRESS_UNCOVERED, EventType::Warning),
-    (EVEN_SIZE, EventType::Warning),
-    (SHARED_NODE, EventType::Warning),
-    (SHARED_TRUST, EventType::Warning),
-    (SHARED_ZONE, EventType::Warning),
-    (SLOW_DISK, EventType::Warning),
-    (VERSION_ADVISORY, EventType::Warning),
-    (VERSION_MISMATCH, EventType::Warning),
-    (VOLUME_TERMINATING, EventType::Warning),
-    (VOLUMES_OUTDATED, EventType::Warning),
-    (VOLUMES_TOO_SMALL, EventType::Normal),
-];
+/// The type of the Event that a condition causes when it becomes true, if it causes one.
+fn event_type(condition: &str) -> Option<EventType> {
+    match condition {
+        AVAILABLE | RECONCILING | CERTIFICATES_EXPIRING | PLAIN_TEXT | SEATS_SILENT | BACKED_UP | ARCHIVING => None,
+        READY | PAUSED | AGENTS_OUTDATED | VOLUMES_TOO_SMALL => Some(EventType::Normal),
+        _ => Some(EventType::Warning),
+    }
+}
 
 /// The Events for conditions that have become true or changed their reason, and for the end of a CA rotation. A new
 /// message of `Stalled` also counts as a change.
@@ -57,20 +33,11 @@ pub(crate) fn of_conditions(cluster: &EtcdCluster, conditions: &[Condition]) -> 
         };
         condition.status == "True" && !before.is_some_and(same)
     };
-    let noted = |condition: &Condition| {
-        NOTED
-            .iter()
-            .find(|(kind, _)| *kind == condition.type_)
-            .map(|(_, type_)| *type_)
-    };
     let mut events: Vec<Event> = Vec::new();
     for condition in conditions.iter().filter(|condition| begun(condition)) {
         // Several conditions may become true for the same reason.
         let has_event = events.iter().any(|event| event.reason == condition.reason);
-        if has_event {
-            continue;
-        }
-        if let Some(type_) = noted(condition) {
+        if !has_event && let Some(type_) = event_type(&condition.type_) {
             events.push(named_event(type_, &condition.reason, &condition.message));
         }
     }
@@ -109,7 +76,7 @@ mod tests {
     use muster_api::crd::status::EtcdClusterStatus;
 
     use super::*;
-    use crate::k8s::conditions::Finding;
+    use crate::k8s::conditions::{DEGRADED, Finding, QUORUM_LOST};
 
     fn condition(kind: &'static str, holds: bool, reason: Reason, message: &str) -> Condition {
         let cluster = EtcdCluster::new("db", EtcdClusterSpec::of_size(1));

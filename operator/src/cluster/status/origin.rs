@@ -2,14 +2,11 @@
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use muster_api::crd::backup::restore::AWAITED_FILE;
-use muster_api::protocol::birth::{BirthRecord, Founding, key};
+use muster_api::protocol::birth::{Founding, key};
 use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use crate::cluster::observe::ObservedCluster;
-
-fn parsed(record: Option<&ConfigMap>) -> Option<BirthRecord> {
-    BirthRecord::from_data(record?.data.as_ref()?).ok()
-}
+use crate::cluster::observe::birth_record::parsed;
 
 /// The value of `status.restoredFrom`. It keeps its stored value while a recovery can still be withdrawn, and if the
 /// birth record was lost.

@@ -201,11 +201,8 @@ pub(crate) fn lacks_cause(obstacle: &Obstacle) -> bool {
 
 /// The container's most recent termination.
 pub(super) fn last_end(container: &ContainerStatus) -> Option<&ContainerStateTerminated> {
-    let end = |state: &Option<ContainerState>| state.as_ref().is_some_and(|state| state.terminated.is_some());
-    let state = [&container.state, &container.last_state]
-        .into_iter()
-        .find(|state| end(state))?;
-    state.as_ref()?.terminated.as_ref()
+    let mut states = container.state.iter().chain(&container.last_state);
+    states.find_map(|state| state.terminated.as_ref())
 }
 
 /// Whether the container has been running long enough for its last termination to be ignored.

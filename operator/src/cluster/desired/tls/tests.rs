@@ -7,6 +7,7 @@ use muster_api::crd::auth::AuthStatus;
 use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::crd::status::Role;
 use muster_api::crd::tls::{PlaintextClients, Tls};
+use muster_api::protocol::birth::BirthRecord;
 use muster_api::protocol::names::Names;
 use muster_api::protocol::workload::{AuthWish, CONFIRM_MEMBERS, PEER_LISTENER, POD_TEMPLATE};
 use muster_api::values::id::HexId;
@@ -315,7 +316,7 @@ fn without_a_template_the_record_says_how_members_are_reached_and_then_their_url
         assert_eq!(by(None, &published.members), MemberTransport::ByRecord(kind));
     }
     assert_eq!(by(None, &[]), MemberTransport::Unknown);
-    assert_eq!(MemberTransport::Unknown.default_tls(), Err(UnknownTransport));
+    assert_eq!(MemberTransport::Unknown.default_tls(), Err(Invalid::UnknownTransport));
     assert_eq!(
         MemberTransport::of(None, None, None, &[], true, false),
         MemberTransport::default(),

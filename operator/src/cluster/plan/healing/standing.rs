@@ -1,10 +1,10 @@
 //! Continues with an order that stands: waits for the agents, withdraws it, or carries it through.
 
-use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::crd::healing::HealingMode;
 use muster_api::gate::Act;
 use muster_api::protocol::orders::replacement::{Order, State};
+use muster_api::values::time::whole_seconds;
 
 use super::{AUTOMATIC, HealingFacts, HealingPlan, HealingStep, held, quoted};
 
@@ -97,7 +97,7 @@ impl HealingFacts<'_> {
                     "Member {} and its volume are gone. {name} joins as a new member.",
                     order.member
                 ),
-                healed: order.token.starts_with(AUTOMATIC).then(|| self.this_second()),
+                healed: order.token.starts_with(AUTOMATIC).then(|| whole_seconds(self.now)),
             };
             return HealingPlan::default().with_step(step);
         }
@@ -119,9 +119,5 @@ impl HealingFacts<'_> {
             pod: permits.pod.filter(|_| pod.is_some()),
         };
         HealingPlan::reporting((Reason::ReplacingVolume, format!("{cause} {next}"))).with_step(step)
-    }
-
-    fn this_second(&self) -> Timestamp {
-        Timestamp::from_second(self.now.as_second()).unwrap_or(self.now)
     }
 }

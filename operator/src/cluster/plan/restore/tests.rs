@@ -3,6 +3,7 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use muster_api::HexId;
 use muster_api::protocol::backup_result::BackupFailure;
+use muster_api::protocol::birth::BirthRecord;
 use serde_json::{Value, json};
 
 use super::*;

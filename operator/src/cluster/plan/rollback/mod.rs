@@ -22,6 +22,7 @@ use muster_api::{Reason, digest};
 use crate::backup::job::observe::JobView;
 use crate::backup::job::rollback::{JOB_REQUEST, RollbackJob};
 use crate::cluster::observe::ObservedCluster;
+use crate::cluster::observe::birth_record::parsed;
 use crate::k8s::ownership::belongs_to;
 
 mod follow;
@@ -85,13 +86,12 @@ pub(crate) fn plan(
     // An order that is under way ends before the next one is considered.
     let running = observed.rollback().filter(|status| status.phase.is_under_way());
     let text = running.map(|status| status.order.as_str()).or(new_order(observed));
-    let data = observed.own_record().and_then(|record| record.data.as_ref());
     let uid = observed.cluster.uid().unwrap_or_default();
     let facts = RollbackFacts {
         observed,
         published: observed.published(),
         names: observed.names(),
-        record: data.and_then(|data| BirthRecord::from_data(data).ok()),
+        record: parsed(observed.own_record()),
         job,
         text: text.unwrap_or_default(),
         id: digest(format!("{uid} {}", text.unwrap_or_default()).as_bytes()),

@@ -91,12 +91,7 @@ impl HealthInput<'_> {
         } else if rollback::progress(self.status).is_some() {
             "the rollback has ended.".to_owned()
         } else if !stuck.is_empty() && stuck.iter().all(|seat| Some(seat) > voters.last()) && !voters.is_empty() {
-            let scale = format!(
-                "{} scale etcdcluster.etcd.etcd.io {} --replicas={}",
-                self.kubectl(),
-                self.names(),
-                stuck[0]
-            );
+            let scale = self.scale(stuck[0]);
             format!(
                 "the scale-up has ended. Cancel it with `{scale}`, or fix its cause. {}",
                 self.waiting_seats()

@@ -7,16 +7,16 @@ use muster_api::crd::template::Spread;
 use muster_api::crd::zones::SharedZone;
 
 use super::HealthInput;
-use crate::cluster::observe::PodView;
+use crate::cluster::plan::size::listed;
 
 impl HealthInput<'_> {
     /// The message that lists the nodes with several members, what losing each would cost, and what to do.
     pub(super) fn shared_nodes(&self) -> Option<String> {
         let size = self.plan.size;
-        let mut nodes: BTreeMap<&str, Vec<&PodView>> = BTreeMap::new();
+        let mut nodes: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for pod in self.pods.iter().filter(|pod| pod.seat < size && !pod.terminating) {
             if let Some(node) = &pod.node {
-                nodes.entry(node).or_default().push(pod);
+                nodes.entry(node).or_default().push(&pod.name);
             }
         }
         let shared: Vec<String> = nodes
@@ -57,13 +57,5 @@ impl HealthInput<'_> {
         let zones = located.clone().next()?.1.among;
         let placed: Vec<_> = located.map(|(pod, zone)| (pod, &*zone.name)).collect();
         SharedZone::find(size, &placed)?.message(zones)
-    }
-}
-
-fn listed(pods: &[&PodView]) -> String {
-    let names: Vec<&str> = pods.iter().map(|pod| pod.name.as_str()).collect();
-    match names.split_last() {
-        Some((last, rest)) if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
-        _ => names.concat(),
     }
 }

@@ -148,13 +148,19 @@ impl HealthInput<'_> {
 
     /// The start of a kubectl command for the cluster's namespace.
     pub(super) fn kubectl(&self) -> String {
-        let namespace = self
-            .cluster
-            .spec
-            .namespace
-            .iter()
-            .map(|name| format!(" --namespace {name}"));
-        format!("kubectl{}", namespace.collect::<String>())
+        match &self.cluster.spec.namespace {
+            Some(namespace) => format!("kubectl --namespace {namespace}"),
+            None => "kubectl".to_owned(),
+        }
+    }
+
+    /// The command that sets the cluster's size.
+    pub(super) fn scale(&self, size: u32) -> String {
+        let kubectl = self.kubectl();
+        format!(
+            "{kubectl} scale etcdcluster.etcd.etcd.io {} --replicas={size}",
+            self.names()
+        )
     }
 
     /// A command of the plugin for the cluster's namespace. kubectl accepts no flag before a plugin's name.
@@ -206,11 +212,7 @@ impl HealthInput<'_> {
     }
 
     fn held_rollout(&self, hold: &RolloutHold) -> String {
-        let scale = format!(
-            "{} scale etcdcluster.etcd.etcd.io {} --replicas=3",
-            self.kubectl(),
-            self.names()
-        );
+        let scale = self.scale(3);
         match hold {
             RolloutHold::Copies { message, .. } => message.clone(),
             RolloutHold::OldMembersDown(count) => format!(
@@ -235,12 +237,12 @@ impl HealthInput<'_> {
         let names = self.names();
         let lost = noted.stuck.iter().map(|certificate| names.certificate(*certificate));
         let lost: Vec<String> = lost.chain([names.authority()]).collect();
-        let scale = format!("{} scale etcdcluster.etcd.etcd.io {names}", self.kubectl());
         let remedy = match self.cluster.spec.pvc {
             Some(_) => format!(
                 "Restart all pods at once to issue new certificates, which causes downtime but keeps all data: \
-                 {scale} --replicas=0, and once the pods are gone, {scale} --replicas={}.",
-                self.plan.size
+                 {}, and once the pods are gone, {}.",
+                self.scale(0),
+                self.scale(self.plan.size)
             ),
             None => format!(
                 "Storage is ephemeral, so do not delete the pods or scale down: the data would be lost. Restore the \
