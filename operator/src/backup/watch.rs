@@ -20,7 +20,7 @@ use muster_api::protocol::names::{BACKUP_OF, CLUSTER_LABEL};
 use muster_api::protocol::workload::DIFFERING;
 
 use crate::k8s::conditions::{digest_without_messages, reason_among};
-use crate::k8s::lenient::{self, Lenient};
+use crate::k8s::lenient::{self, Lenient, mapped};
 use crate::k8s::watch::{Kind, events};
 use crate::k8s::watch_health::WatchHealth;
 use crate::runtime::concurrency::Lane;
@@ -67,7 +67,7 @@ impl BackupFeed {
     {
         let scope = watcher::Config::default().labels(selector);
         working(self.watches.clone(), events(self.objects::<K>(), scope))
-            .map(move |event| Ok(mapped(lenient::event(event), |object| key(&object, cluster))))
+            .map(move |event| Ok(mapped(event, |Lenient(object)| key(&object, cluster))))
     }
 
     /// Watches the metadata of objects with these labels.
@@ -148,16 +148,6 @@ where
     let Event::Apply(key) = event else { return false };
     let before = known.get(&ObjectRef::from_obj(key));
     lane(key) == Lane::Failing && before.is_some_and(|before| before.meta() == key.meta())
-}
-
-fn mapped<A, B>(event: Event<A>, change: impl Fn(A) -> B) -> Event<B> {
-    match event {
-        Event::Init => Event::Init,
-        Event::InitApply(object) => Event::InitApply(change(object)),
-        Event::InitDone => Event::InitDone,
-        Event::Apply(object) => Event::Apply(change(object)),
-        Event::Delete(object) => Event::Delete(change(object)),
-    }
 }
 
 /// Tracks the generations of watched objects, to distinguish spec changes from status changes. A change in the set of

@@ -1,7 +1,5 @@
 //! The Secrets with the certificates and the token key of a cluster that runs without the operator: those that the operator would make.
 
-use k8s_openapi::ByteString;
-use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::crd::tls::Tls;
@@ -9,7 +7,7 @@ use muster_api::protocol::names::Certificate;
 
 use super::{manifest, yaml};
 use crate::cli::NewCertificates;
-use crate::cluster::build::{metadata, token_key};
+use crate::cluster::build::{certificate, metadata, token_key};
 use crate::cluster::spec;
 use crate::pki::{Data, PodTrust, Request, Secrets, advance};
 
@@ -42,17 +40,7 @@ pub(super) fn text(wanted: &NewCertificates) -> anyhow::Result<String> {
         Timestamp::now(),
     )?
     .secrets;
-    let secret = |name: String, data: &Data| {
-        let bytes = data
-            .iter()
-            .map(|(key, text)| (key.clone(), ByteString(text.clone().into_bytes())));
-        yaml(&Secret {
-            metadata: metadata(&cluster, &name),
-            data: Some(bytes.collect()),
-            type_: Some("kubernetes.io/tls".into()),
-            ..Secret::default()
-        })
-    };
+    let secret = |name: String, data: &Data| yaml(&certificate::secret(metadata(&cluster, &name), data));
     let mut secrets = Vec::new();
     if let Some(authority) = &made.authority {
         secrets.push(secret(cluster.names.authority(), authority)?);

@@ -44,9 +44,7 @@ pub(crate) fn definition() -> CustomResourceDefinition {
 ///
 /// EtcdBackups get none: their spec never changes, and a missing status is the sign of a restored object.
 fn unobserved(mut definition: CustomResourceDefinition) -> CustomResourceDefinition {
-    let versions = definition.spec.versions.iter_mut();
-    let schemas = versions.filter_map(|version| version.schema.as_mut()?.open_api_v3_schema.as_mut());
-    for status in schemas.filter_map(|schema| schema.properties.as_mut()?.get_mut("status")) {
+    for status in schemas(&mut definition).filter_map(|schema| schema.properties.as_mut()?.get_mut("status")) {
         status.default = Some(JSON(json!({ "observedGeneration": -1 })));
     }
     definition
@@ -57,17 +55,17 @@ fn unobserved(mut definition: CustomResourceDefinition) -> CustomResourceDefinit
 /// The API server takes the format of a number for a comment: without bounds it stores numbers that neither our types
 /// nor Kubernetes' own can hold.
 fn bounded(mut definition: CustomResourceDefinition) -> CustomResourceDefinition {
-    let schemas = definition
-        .spec
-        .versions
-        .iter_mut()
-        .filter_map(|version| version.schema.as_mut());
-    for schema in schemas.filter_map(|schema| schema.open_api_v3_schema.as_mut()) {
+    for schema in schemas(&mut definition) {
         bound(schema);
         shorten(schema);
         typed::add_rules(schema);
     }
     definition
+}
+
+fn schemas(definition: &mut CustomResourceDefinition) -> impl Iterator<Item = &mut JSONSchemaProps> {
+    let versions = definition.spec.versions.iter_mut();
+    versions.filter_map(|version| version.schema.as_mut()?.open_api_v3_schema.as_mut())
 }
 
 /// Fields whose type is Kubernetes' own: `kubectl explain pod.spec` describes what is in them.
@@ -138,17 +136,5 @@ fn bound(schema: &mut JSONSchemaProps) {
         schema.minimum.get_or_insert(minimum);
         schema.maximum.get_or_insert(maximum);
     }
-    schema
-        .properties
-        .iter_mut()
-        .flatten()
-        .for_each(|(_, inner)| bound(inner));
-    if let Some(JSONSchemaPropsOrBool::Schema(inner)) = &mut schema.additional_properties {
-        bound(inner);
-    }
-    match &mut schema.items {
-        Some(JSONSchemaPropsOrArray::Schema(inner)) => bound(inner),
-        Some(JSONSchemaPropsOrArray::Schemas(inner)) => inner.iter_mut().for_each(bound),
-        None => {}
-    }
+    inner(schema).for_each(bound);
 }

@@ -4,22 +4,22 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec};
 use k8s_openapi::api::core::v1::{
-    Capabilities, Container, ContainerPort, EnvVar, EnvVarSource, HTTPGetAction, Namespace, ObjectFieldSelector,
-    PodSecurityContext, PodSpec, PodTemplateSpec, Probe, ResourceRequirements, SeccompProfile, SecurityContext,
-    ServiceAccount,
+    Container, EnvVar, EnvVarSource, Namespace, ObjectFieldSelector, PodSecurityContext, PodSpec, PodTemplateSpec,
+    Probe, ResourceRequirements, ServiceAccount,
 };
-use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, RoleRef, Subject};
+use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, Subject};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
-use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::{manifest, rights, yaml};
 use crate::cli::{AGENT_IMAGE, BACKUP_IMAGE, OPERATOR_IMAGE};
-use crate::k8s::container::value;
+use crate::k8s::container::{self, confined, port, quantities, unprivileged, value};
+use crate::k8s::platform::Users;
+use crate::k8s::rbac::role_ref;
 
 pub(super) const NAME: &str = "muster-operator";
 pub(super) const NAMESPACE: &str = "muster-system";
-const PORT: i32 = 8080;
+const PORT: u16 = 8080;
 const LEASE_ROLE: &str = "muster-operator-lease";
 pub(super) const NAMESPACES: &str = "MUSTER_NAMESPACES";
 
@@ -195,13 +195,9 @@ impl Installation<'_> {
             service_account_name: Some(NAME.into()),
             termination_grace_period_seconds: Some(10),
             security_context: Some(PodSecurityContext {
+                fs_group_change_policy: None,
                 // The image names the user, and OpenShift another one.
-                run_as_non_root: Some(true),
-                seccomp_profile: Some(SeccompProfile {
-                    type_: "RuntimeDefault".into(),
-                    ..SeccompProfile::default()
-                }),
-                ..PodSecurityContext::default()
+                ..unprivileged(Users::OfPlatform)
             }),
             containers: vec![self.container()],
             ..PodSpec::default()
@@ -221,29 +217,17 @@ impl Installation<'_> {
             image: Some(OPERATOR_IMAGE.into()),
             args: Some(vec!["run".into()]),
             env: Some(env),
-            ports: Some(vec![ContainerPort {
-                name: Some("http".into()),
-                container_port: PORT,
-                ..ContainerPort::default()
-            }]),
+            ports: Some(vec![port("http", PORT)]),
             liveness_probe: Some(probe("/livez", 10, 6)),
             readiness_probe: Some(probe("/readyz", 2, 3)),
             resources: Some(ResourceRequirements {
                 // The request is the operator's share of a busy node, where it must renew its Lease in time. kubeadm gives
                 // as much to kube-controller-manager, whose Lease lasts as long.
-                requests: Some(quantities(&[("cpu", "200m"), ("memory", "32Mi")])),
-                limits: Some(quantities(&[("memory", "256Mi")])),
+                requests: Some(quantities("200m", "32Mi")),
+                limits: Some([("memory".to_owned(), Quantity("256Mi".to_owned()))].into()),
                 ..ResourceRequirements::default()
             }),
-            security_context: Some(SecurityContext {
-                allow_privilege_escalation: Some(false),
-                read_only_root_filesystem: Some(true),
-                capabilities: Some(Capabilities {
-                    drop: Some(vec!["ALL".into()]),
-                    add: None,
-                }),
-                ..SecurityContext::default()
-            }),
+            security_context: Some(confined()),
             ..Container::default()
         }
     }
@@ -271,34 +255,9 @@ pub(super) fn labels() -> BTreeMap<String, String> {
     BTreeMap::from([("app.kubernetes.io/name".to_owned(), NAME.to_owned())])
 }
 
-pub(super) fn role_ref(kind: &str, name: &str) -> RoleRef {
-    RoleRef {
-        api_group: "rbac.authorization.k8s.io".into(),
-        kind: kind.into(),
-        name: name.into(),
-    }
-}
-
 /// On a node with saturated CPU, a response can take longer than the default timeout of 1 s, and a restart only adds load.
 fn probe(path: &str, period: i32, failures: i32) -> Probe {
-    Probe {
-        http_get: Some(HTTPGetAction {
-            path: Some(path.into()),
-            port: IntOrString::Int(PORT),
-            ..HTTPGetAction::default()
-        }),
-        period_seconds: Some(period),
-        timeout_seconds: Some(10),
-        failure_threshold: Some(failures),
-        ..Probe::default()
-    }
-}
-
-fn quantities(pairs: &[(&str, &str)]) -> BTreeMap<String, Quantity> {
-    pairs
-        .iter()
-        .map(|(name, quantity)| (name.to_string(), Quantity(quantity.to_string())))
-        .collect()
+    container::probe(path, PORT, period, 10, failures)
 }
 
 fn field(name: &str, path: &str) -> EnvVar {

@@ -4,6 +4,7 @@
 use k8s_openapi::api::rbac::v1::PolicyRule;
 use muster_api::protocol::names::GROUP;
 
+use crate::k8s::rbac;
 use crate::runtime::lease;
 
 /// The rights in the namespaces of EtcdClusters.
@@ -102,24 +103,14 @@ fn of_backups() -> Vec<PolicyRule> {
 
 /// The rights in the operator's own namespace.
 pub(super) fn of_lease() -> Vec<PolicyRule> {
-    let named = rule("coordination.k8s.io", &["leases"], &["get", "update"]);
     vec![
-        PolicyRule {
-            resource_names: Some(vec![lease::NAME.into()]),
-            ..named
-        },
+        rbac::rule("coordination.k8s.io", &["leases"], &["get", "update"], &[lease::NAME]),
         rule("coordination.k8s.io", &["leases"], &["create"]),
     ]
 }
 
 pub(super) fn rule(group: &str, resources: &[&str], verbs: &[&str]) -> PolicyRule {
-    let owned = |texts: &[&str]| texts.iter().map(ToString::to_string).collect::<Vec<_>>();
-    PolicyRule {
-        api_groups: Some(vec![group.to_owned()]),
-        resources: Some(owned(resources)),
-        verbs: owned(verbs),
-        ..PolicyRule::default()
-    }
+    rbac::rule(group, resources, verbs, &[])
 }
 
 #[cfg(test)]

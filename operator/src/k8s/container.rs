@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{
-    Capabilities, EnvVar, EnvVarSource, ObjectFieldSelector, PodSecurityContext, SeccompProfile, SecurityContext,
-    VolumeMount,
+    Capabilities, ContainerPort, EnvVar, EnvVarSource, HTTPGetAction, ObjectFieldSelector, PodSecurityContext, Probe,
+    SeccompProfile, SecurityContext, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use crate::k8s::platform::Users;
 
@@ -52,6 +53,29 @@ pub(crate) fn quantities(cpu: &str, memory: &str) -> BTreeMap<String, Quantity> 
     [("cpu", cpu), ("memory", memory)]
         .map(|(resource, quantity)| (resource.to_owned(), Quantity(quantity.to_owned())))
         .into()
+}
+
+pub(crate) fn port(name: &str, number: u16) -> ContainerPort {
+    ContainerPort {
+        name: Some(name.into()),
+        container_port: number.into(),
+        ..ContainerPort::default()
+    }
+}
+
+/// An HTTP probe. `period` and `timeout` are in seconds.
+pub(crate) fn probe(path: &str, port: u16, period: i32, timeout: i32, failures: i32) -> Probe {
+    Probe {
+        http_get: Some(HTTPGetAction {
+            path: Some(path.into()),
+            port: IntOrString::Int(port.into()),
+            ..HTTPGetAction::default()
+        }),
+        period_seconds: Some(period),
+        timeout_seconds: Some(timeout),
+        failure_threshold: Some(failures),
+        ..Probe::default()
+    }
 }
 
 pub(crate) fn mount(name: &str, path: &str, read_only: Option<bool>) -> VolumeMount {

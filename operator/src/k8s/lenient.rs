@@ -28,12 +28,17 @@ impl<K> Lenient<K> {
 
 /// Unwraps the object in a watch event.
 pub(crate) fn event<K>(event: Event<Lenient<K>>) -> Event<K> {
+    mapped(event, Lenient::into_inner)
+}
+
+/// Converts the object in a watch event.
+pub(crate) fn mapped<A, B>(event: Event<A>, change: impl Fn(A) -> B) -> Event<B> {
     match event {
         Event::Init => Event::Init,
-        Event::InitApply(object) => Event::InitApply(object.0),
+        Event::InitApply(object) => Event::InitApply(change(object)),
         Event::InitDone => Event::InitDone,
-        Event::Apply(object) => Event::Apply(object.0),
-        Event::Delete(object) => Event::Delete(object.0),
+        Event::Apply(object) => Event::Apply(change(object)),
+        Event::Delete(object) => Event::Delete(change(object)),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Kubernetes helpers that the cluster and backup controllers share.
 //!
-//! - Reading: `watch`, `watch_health`, `response_limits`, `lenient`, `decode`, `platform`.
-//! - Writing: `patch`, `managed_fields`, `ownership`, `events`.
+//! - Reading: `watch`, `watch_health`, `read`, `response_limits`, `lenient`, `decode`, `platform`.
+//! - Writing: `patch`, `managed_fields`, `ownership`, `events`, `rbac`.
 //! - Pod templates: `container`, `template`, `template_digest`.
 //! - Reporting: `conditions`, `diagnose`, `error`.
 
@@ -16,6 +16,8 @@ pub(crate) mod managed_fields;
 pub(crate) mod ownership;
 pub(crate) mod patch;
 pub(crate) mod platform;
+pub(crate) mod rbac;
+pub(crate) mod read;
 pub(crate) mod response_limits;
 pub(crate) mod template;
 pub(crate) mod template_digest;

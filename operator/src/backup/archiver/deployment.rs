@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
-use k8s_openapi::api::core::v1::{ContainerPort, ExecAction, HTTPGetAction, PodSpec, Probe, Toleration};
+use k8s_openapi::api::core::v1::{ContainerPort, ExecAction, PodSpec, Probe, Toleration};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::{Resource, ResourceExt};
@@ -14,6 +14,7 @@ use muster_api::protocol::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_SCHEDULE
 
 use crate::backup::job::build::{JobSettings, Work, labels, metadata};
 use crate::backup::job::resources::Load;
+use crate::k8s::container::{port, probe};
 
 /// The name of [`ARCHIVER_PORT`], by which Prometheus finds it.
 pub(crate) const PORT_NAME: &str = "archiver";
@@ -111,14 +112,12 @@ fn strategy() -> DeploymentStrategy {
 fn keep_running(pod: &mut PodSpec) {
     for container in &mut pod.containers {
         container.ports = Some(vec![ContainerPort {
-            name: Some(PORT_NAME.into()),
-            container_port: ARCHIVER_PORT.into(),
             protocol: Some("TCP".into()),
-            ..ContainerPort::default()
+            ..port(PORT_NAME, ARCHIVER_PORT)
         }]);
         container.readiness_probe = Some(readiness_probe());
         // A restart loses what is buffered while the store is down.
-        container.liveness_probe = Some(liveness_probe());
+        container.liveness_probe = Some(probe("/healthz", ARCHIVER_PORT, 10, 5, 6));
     }
     let theirs = pod.tolerations.take().unwrap_or_default();
     let is_unset = |key: &&str| !theirs.iter().any(|found| found.key.as_deref() == Some(*key));
@@ -140,26 +139,9 @@ fn readiness_probe() -> Probe {
         exec: Some(ExecAction {
             command: Some(command.into()),
         }),
-        ..timing(5, 2)
-    }
-}
-
-fn liveness_probe() -> Probe {
-    Probe {
-        http_get: Some(HTTPGetAction {
-            path: Some("/healthz".into()),
-            port: IntOrString::Int(ARCHIVER_PORT.into()),
-            ..HTTPGetAction::default()
-        }),
-        ..timing(10, 6)
-    }
-}
-
-fn timing(period: i32, failures: i32) -> Probe {
-    Probe {
-        period_seconds: Some(period),
+        period_seconds: Some(5),
         timeout_seconds: Some(5),
-        failure_threshold: Some(failures),
+        failure_threshold: Some(2),
         ..Probe::default()
     }
 }

@@ -3,12 +3,11 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt;
 use kube::runtime::events::EventType;
-use kube::{Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::continuous::is_failing;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
-use muster_api::crd::cluster::EtcdCluster;
 use muster_api::protocol::names::ARCHIVE_MANAGER;
 use serde_json::json;
 
@@ -31,9 +30,6 @@ pub(crate) async fn update(
     cluster: &str,
     is_archived: bool,
 ) -> Result<(), ReconcileError> {
-    if cluster.is_empty() {
-        return Ok(());
-    }
     let Some(cluster) = report::find(context, namespace, cluster).await? else {
         return Ok(());
     };
@@ -47,12 +43,11 @@ pub(crate) async fn update(
         return Ok(());
     }
     let patch = json!({
-        "apiVersion": EtcdCluster::api_version(&()), "kind": "EtcdCluster",
         "metadata": { "resourceVersion": cluster.resource_version() },
         "status": { "conditions": Vec::from_iter(&condition) },
     });
-    let written = apply_status(&context.client, &cluster, ARCHIVE_MANAGER, &patch).await;
-    written.map_err(ReconcileError::writing("update the condition Archiving"))?;
+    let what = "update the condition Archiving";
+    apply_status(&context.client, &cluster, ARCHIVE_MANAGER, patch, what).await?;
     let has_warning =
         most_important(&schedules).is_some_and(|(schedule, own)| own.status == "True" && warning(schedule).is_some());
     if has_warning && let Some(condition) = &condition {

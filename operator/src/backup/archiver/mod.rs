@@ -9,13 +9,13 @@ use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{ListParams, Patch, PatchParams};
+use kube::api::ListParams;
 use kube::{Api, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::continuous::{self, archiver_name};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::bad_quantities;
-use muster_api::protocol::names::{BACKUP_SCHEDULE, Names, OPERATOR_MANAGER, selector_text};
+use muster_api::protocol::names::{BACKUP_SCHEDULE, Names, selector_text};
 use serde_json::json;
 
 use self::condition::{ArchiverView, not_archiving};
@@ -28,7 +28,8 @@ use crate::k8s::diagnose::{self, Obstacle};
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::belongs_to;
-use crate::k8s::patch::{delete_preconditions, merging};
+use crate::k8s::patch::{self, delete_preconditions, merge, unless_gone};
+use crate::k8s::read::get;
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 use crate::runtime::retry::Next;
@@ -155,11 +156,9 @@ impl Archiver<'_> {
         };
         let setting = observe::settings(self.context, access, template.job.as_ref()).await?;
         let schedules = schedules::all_schedules(self.context, &self.namespace, &template.cluster_name).await?;
-        let wanted = Patch::Apply(deployment::build(self.schedule, &setting, timing, &schedules));
-        let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
-        let applied = self.deployments.patch(&self.name, &parameters, &wanted).await;
-        let applied = applied.map_err(ReconcileError::writing("apply the Deployment"))?;
-        self.judge(&applied.into_inner()).await
+        let wanted = deployment::build(self.schedule, &setting, timing, &schedules);
+        let applied = patch::apply(&self.deployments, &wanted, "apply the Deployment").await?;
+        self.judge(&applied).await
     }
 
     /// Handles a cluster that cannot be backed up. The archiver is left unchanged while the cluster is paused, and
@@ -193,9 +192,8 @@ impl Archiver<'_> {
         message: String,
     ) -> Result<ArchiverState, ReconcileError> {
         if found.is_some_and(is_running) {
-            let patch = Patch::Merge(json!({ "spec": { "replicas": 0 } }));
-            let stopped = self.deployments.patch(&self.name, &merging(), &patch).await;
-            stopped.map_err(ReconcileError::writing("scale the Deployment to 0"))?;
+            let patch = json!({ "spec": { "replicas": 0 } });
+            merge(&self.deployments, &self.name, &patch, "scale the Deployment to 0").await?;
         }
         Ok(self.outcome(not_archiving(reason, message)))
     }
@@ -205,19 +203,12 @@ impl Archiver<'_> {
             return Ok(());
         };
         let parameters = delete_preconditions(&found.uid().unwrap_or_default(), None);
-        match self.deployments.delete(&self.name, &parameters).await {
-            Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
-            deleted => deleted
-                .map(drop)
-                .map_err(ReconcileError::writing("delete the Deployment")),
-        }
+        let deleted = self.deployments.delete(&self.name, &parameters).await;
+        unless_gone(deleted, "delete the Deployment")
     }
 
     async fn find(&self) -> Result<Option<Deployment>, ReconcileError> {
-        let found = self.deployments.get_opt(&self.name).await;
-        Ok(found
-            .map_err(ReconcileError::reading("Deployment"))?
-            .map(Lenient::into_inner))
+        get(&self.deployments, &self.name, "Deployment").await
     }
 
     fn owns(&self, found: &Deployment) -> bool {

@@ -4,9 +4,9 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt;
 use kube::api::ListParams;
 use kube::runtime::events::EventType;
-use kube::{Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::EtcdBackup;
 use muster_api::crd::backup::EtcdBackupStatus;
@@ -22,6 +22,7 @@ use crate::k8s::decode;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::events::event;
 use crate::k8s::patch::apply_status;
+use crate::k8s::read::get;
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
@@ -37,10 +38,6 @@ pub(super) async fn report(
     backup: &ObjectMeta,
     status: &EtcdBackupStatus,
 ) -> Result<(), ReconcileError> {
-    if cluster.is_empty() {
-        // The spec names no cluster.
-        return Ok(());
-    }
     let namespace = backup.namespace.as_deref().unwrap_or_default();
     let Some(cluster) = find(context, namespace, cluster).await? else {
         return Ok(());
@@ -114,9 +111,6 @@ pub(super) async fn blocked(
     cluster: &str,
     is_blocked: bool,
 ) -> Result<(), ReconcileError> {
-    if cluster.is_empty() {
-        return Ok(());
-    }
     let Some(cluster) = find(context, namespace, cluster).await? else {
         return Ok(());
     };
@@ -203,9 +197,12 @@ pub(super) async fn find(
     namespace: &str,
     cluster: &str,
 ) -> Result<Option<EtcdCluster>, ReconcileError> {
-    let found = decode::clusters(&context.client, namespace).get_opt(cluster).await;
-    let found = found.map_err(ReconcileError::reading("EtcdCluster"))?;
-    Ok(found.map(|found| match decode::read(found.into_inner()) {
+    if cluster.is_empty() {
+        // The spec names no cluster.
+        return Ok(None);
+    }
+    let found = get(&decode::clusters(&context.client, namespace), cluster, "EtcdCluster").await?;
+    Ok(found.map(|found| match decode::read(found) {
         Ok(cluster) => cluster,
         Err(unreadable) => unreadable.cluster,
     }))
@@ -219,20 +216,16 @@ async fn write(
     last: Option<&LastBackup>,
     version: Option<String>,
 ) -> Result<(), ReconcileError> {
-    let mut patch = json!({
-        "apiVersion": EtcdCluster::api_version(&()), "kind": "EtcdCluster",
-        "status": { "conditions": Vec::from_iter(condition) },
-    });
+    let mut patch = json!({ "status": { "conditions": Vec::from_iter(condition) } });
     if let Some(last) = last {
         patch["status"]["lastBackup"] = json!(last);
     }
     if let Some(version) = version {
         patch["metadata"] = json!({ "resourceVersion": version });
     }
-    let written = apply_status(&context.client, cluster, BACKUP_MANAGER, &patch).await;
-    written
-        .map(drop)
-        .map_err(ReconcileError::writing("record the last backup in the status"))
+    let what = "record the last backup in the status";
+    apply_status(&context.client, cluster, BACKUP_MANAGER, patch, what).await?;
+    Ok(())
 }
 
 /// A finished backup.

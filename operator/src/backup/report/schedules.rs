@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::patch::merging;
+use crate::k8s::patch::{merging, unless_gone};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
@@ -66,12 +66,8 @@ pub(crate) async fn patch_status(
 ) -> Result<(), ReconcileError> {
     let schedules = objects::<EtcdBackupSchedule>(&context.client, namespace);
     let patch = Patch::Merge(json!({ "status": status }));
-    match schedules.patch_status(schedule, &merging(), &patch).await {
-        Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
-        written => written.map(drop).map_err(ReconcileError::writing(format!(
-            "update the status of EtcdBackupSchedule {schedule}"
-        ))),
-    }
+    let written = schedules.patch_status(schedule, &merging(), &patch).await;
+    unless_gone(written, &format!("update the status of EtcdBackupSchedule {schedule}"))
 }
 
 /// Whether a schedule with this reason in its status needs a correction before it produces backups.

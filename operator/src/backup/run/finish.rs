@@ -15,7 +15,7 @@ use crate::backup::report::{is_doubtful, report, schedules};
 use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
-use crate::k8s::patch::{delete_preconditions, merging};
+use crate::k8s::patch::{delete_preconditions, merging, unless_gone};
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 
@@ -76,10 +76,8 @@ pub(super) async fn forget(
     backup: &ObjectMeta,
     status: &EtcdBackupStatus,
 ) -> Result<(), ReconcileError> {
-    let (namespace, name) = (
-        backup.namespace.as_deref().unwrap_or_default(),
-        backup.name.as_deref().unwrap_or_default(),
-    );
+    let namespace = backup.namespace.as_deref().unwrap_or_default();
+    let name = backup.name.as_deref().unwrap_or_default();
     let labels = json!({ BACKUP_ENDED: status.phase.map(BackupPhase::name) });
     let patch = Patch::Merge(json!({ "metadata": { "labels": labels } }));
     let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
@@ -88,20 +86,14 @@ pub(super) async fn forget(
         .await
         .map_err(ReconcileError::reading("Job"))?;
     if found.is_some_and(|job| is_job_of(&job.metadata, backup)) {
-        match jobs.patch_metadata(name, &merging(), &patch).await {
-            Err(kube::Error::Api(status)) if status.is_not_found() => {}
-            marked => drop(marked.map_err(ReconcileError::writing(format!("label Job {name}")))?),
-        }
+        let marked = jobs.patch_metadata(name, &merging(), &patch).await;
+        unless_gone(marked, &format!("label Job {name}"))?;
     }
     let backups = objects::<EtcdBackup>(&context.client, namespace);
     let annotations = json!({ BACKUP_RESULT: json!(status).to_string() });
     let patch = Patch::Merge(json!({ "metadata": { "labels": labels, "annotations": annotations } }));
-    match backups.patch(name, &merging(), &patch).await {
-        Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
-        marked => marked
-            .map(drop)
-            .map_err(ReconcileError::writing(format!("label EtcdBackup {name}"))),
-    }
+    let marked = backups.patch(name, &merging(), &patch).await;
+    unless_gone(marked, &format!("label EtcdBackup {name}"))
 }
 
 /// A finished backup of a schedule.

@@ -1,6 +1,5 @@
 //! The EtcdBackup controller. It creates a backup's Job, derives the status from it, and follows up when it finishes.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
@@ -19,8 +18,8 @@ use super::watch::place;
 use super::{BackupCause, BackupKey};
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::create_job;
+use crate::k8s::read::get;
 use crate::runtime::context::Context;
 use crate::runtime::retry::Next;
 
@@ -42,15 +41,11 @@ const REQUEUE: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(30)]
 pub(super) async fn reconcile(key: &BackupKey, context: &Context) -> Result<Next, ReconcileError> {
     let (namespace, name) = place(key);
     let backups = objects::<EtcdBackup>(&context.client, &namespace);
-    let found = backups
-        .get_opt(&name)
-        .await
-        .map_err(ReconcileError::reading("EtcdBackup"))?;
-    let Some(DynamicObject { metadata, data, .. }) = found.map(Lenient::into_inner) else {
+    let Some(DynamicObject { metadata, data, .. }) = get(&backups, &name, "EtcdBackup").await? else {
         return Ok(Next::default());
     };
-    let is_done = |labels: &BTreeMap<String, String>| labels.contains_key(BACKUP_ENDED);
-    if metadata.deletion_timestamp.is_some() || metadata.labels.as_ref().is_some_and(is_done) {
+    let is_done = metadata.labels.iter().any(|labels| labels.contains_key(BACKUP_ENDED));
+    if metadata.deletion_timestamp.is_some() || is_done {
         return Ok(Next::default());
     }
     let before = decode::<EtcdBackupStatus>("status", &data["status"]).unwrap_or_default();
@@ -119,16 +114,11 @@ fn advance(backup: &ObjectMeta, job: &JobView) -> (EtcdBackupStatus, Next) {
     }
     let now = Timestamp::now();
     let status = status::of_job(job, Time(now));
+    let is_refused = job.obstacle.iter().any(|cause| cause.reason == Reason::FailedCreate);
     let next = match &job.sidecar {
         _ if job.works || job.end.is_some() => Next::default(),
         Some(_) => Next::after(REQUEUE[0]),
-        None if job
-            .obstacle
-            .as_ref()
-            .is_some_and(|it| it.reason == Reason::FailedCreate) =>
-        {
-            Next::refused()
-        }
+        None if is_refused => Next::refused(),
         None => Next::after((job.age(now) / 2).clamp(REQUEUE[0], REQUEUE[1])),
     };
     (status, next)

@@ -60,10 +60,8 @@ async fn follow(finished: &Api<Lenient<DynamicObject>>, client: &Client) -> kube
 
 /// Repairs the finished backups of a namespace. A failure is only logged, because restores read the annotation anyway.
 pub(crate) async fn in_namespace(client: &Client, namespace: &str) {
-    let (backups, finished) = (
-        objects::<EtcdBackup>(client, namespace),
-        ListParams::default().labels(BACKUP_ENDED),
-    );
+    let backups = objects::<EtcdBackup>(client, namespace);
+    let finished = ListParams::default().labels(BACKUP_ENDED);
     let incomplete = |Lenient(backup): Lenient<DynamicObject>| {
         (backup.data["status"]["phase"].is_null() || !backup.annotations().contains_key(BACKUP_RESULT))
             .then_some(backup)
@@ -82,10 +80,8 @@ pub(crate) async fn in_namespace(client: &Client, namespace: &str) {
 
 /// Writes the status or its copy, whichever is missing.
 async fn repair(client: &Client, backup: &DynamicObject) {
-    let (backups, name) = (
-        objects::<EtcdBackup>(client, &backup.namespace().unwrap_or_default()),
-        backup.name_any(),
-    );
+    let backups = objects::<EtcdBackup>(client, &backup.namespace().unwrap_or_default());
+    let name = backup.name_any();
     let status = json!(status(backup));
     let written = if backup.data["status"]["phase"].is_null() {
         let patch = Patch::Merge(json!({ "status": status }));

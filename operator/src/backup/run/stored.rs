@@ -10,7 +10,7 @@ use muster_api::protocol::names::BACKUP_ENDED;
 use super::summary;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
+use crate::k8s::read::get;
 
 /// An EtcdBackup, as a restore, a rollback or an upgrade uses it.
 #[derive(Debug, Clone)]
@@ -26,9 +26,8 @@ pub(crate) struct StoredBackup {
 /// # Errors
 /// The request failed.
 pub(crate) async fn find(client: &Client, namespace: &str, name: &str) -> Result<Option<StoredBackup>, ReconcileError> {
-    let found = objects::<EtcdBackup>(client, namespace).get_opt(name).await;
-    let found = found.map_err(ReconcileError::reading("EtcdBackup"))?;
-    Ok(found.map(|Lenient(backup)| StoredBackup {
+    let found = get(&objects::<EtcdBackup>(client, namespace), name, "EtcdBackup").await?;
+    Ok(found.map(|backup| StoredBackup {
         spec: decode("spec", &backup.data["spec"]).map_err(|(_, problem)| problem),
         status: status(&backup),
         metadata: backup.metadata,

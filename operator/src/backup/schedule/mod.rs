@@ -6,14 +6,14 @@ use std::time::Duration;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{DynamicObject, ListParams, Patch, PatchParams};
+use kube::api::{DynamicObject, ListParams, Patch};
 use kube::{Api, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::EtcdBackup;
 use muster_api::crd::backup::continuous::is_failing;
 use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
 use muster_api::crd::inherited::InheritedMetadata;
-use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL, OPERATOR_MANAGER};
+use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -26,7 +26,8 @@ use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{belongs_to, controller};
-use crate::k8s::patch::{as_operator, merging};
+use crate::k8s::patch::{apply, create, merge, merging};
+use crate::k8s::read::get;
 use crate::k8s::response_limits;
 use crate::runtime::context::Context;
 use crate::runtime::retry::Next;
@@ -49,9 +50,7 @@ const REQUEUE: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(30)]
 pub(super) async fn reconcile(key: &ScheduleKey, context: &Context) -> Result<Next, ReconcileError> {
     let (namespace, name) = place(key);
     let schedules = objects::<EtcdBackupSchedule>(&context.client, &namespace);
-    let found = schedules.get_opt(&name).await;
-    let found = found.map_err(ReconcileError::reading("EtcdBackupSchedule"))?;
-    let Some(DynamicObject { metadata, data, .. }) = found.map(Lenient::into_inner) else {
+    let Some(DynamicObject { metadata, data, .. }) = get(&schedules, &name, "EtcdBackupSchedule").await? else {
         return Ok(Next::default());
     };
     if metadata.deletion_timestamp.is_some() {
@@ -126,17 +125,14 @@ async fn record(
     jobs.sort_by_key(|job| job.creation_timestamp.clone());
     let mut refusal = None;
     for backup in jobs.iter().filter_map(recorded) {
-        let parameters = as_operator();
         let what = format!("create EtcdBackup {}", backup.name_any());
-        match backups.create(&parameters, &Lenient(backup)).await {
-            Err(kube::Error::Api(status)) if status.is_already_exists() => {}
-            created => match created.map_err(ReconcileError::writing(what)) {
-                // A quota, or a name that is invalid for an EtcdBackup. Continue with the other Jobs.
-                Err(error) if error.refused().is_some() => {
-                    refusal = Some(format!("A backup was started, but has no EtcdBackup: {error}."));
-                }
-                created => drop(created?),
-            },
+        match create(&backups, backup, &what).await {
+            Err(error) if error.is_already_there() => {}
+            // A quota, or a name that is invalid for an EtcdBackup. Continue with the other Jobs.
+            Err(error) if error.refused().is_some() => {
+                refusal = Some(format!("A backup was started, but has no EtcdBackup: {error}."));
+            }
+            created => created?,
         }
     }
     let newest = jobs
@@ -168,11 +164,7 @@ fn recorded(job: &ObjectMeta) -> Option<DynamicObject> {
     let mut spec: Value = serde_json::from_str(job.annotations.as_ref()?.get(BACKUP_SPEC)?).ok()?;
     // A stored schedule may have quantities that a new EtcdBackup would be refused for. The Job exists, so omit them.
     let is_refused = !muster_api::crd::bad_quantities::check("spec", &spec).is_empty();
-    if let Some(job) = spec
-        .get_mut("job")
-        .and_then(Value::as_object_mut)
-        .filter(|_| is_refused)
-    {
+    if is_refused && let Some(job) = spec.get_mut("job").and_then(Value::as_object_mut) {
         job.remove("resources");
     }
     let mut labels = job.labels.clone().unwrap_or_default();
@@ -201,11 +193,7 @@ async fn apply_cron_job(
 ) -> Result<(Option<BackupCause>, Next), ReconcileError> {
     let name = schedule.name_any();
     let cron_jobs: Api<Lenient<CronJob>> = Api::namespaced(context.client.clone(), namespace);
-    let found = cron_jobs
-        .get_opt(&name)
-        .await
-        .map_err(ReconcileError::reading("CronJob"))?;
-    let found = found.map(Lenient::into_inner);
+    let found = get(&cron_jobs, &name, "CronJob").await?;
     if found
         .as_ref()
         .is_some_and(|found| !belongs_to(&found.metadata, &schedule.metadata, BACKUP_SCHEDULE))
@@ -227,8 +215,7 @@ async fn apply_cron_job(
         Reachability::Open(access) => access,
         Reachability::Closed(cause) => {
             if let Some(patch) = found.and_then(|found| idle_patch(&found, schedule, &cause)) {
-                let suspended = cron_jobs.patch(&name, &merging(), &Patch::Merge(patch)).await;
-                suspended.map_err(ReconcileError::writing(format!("suspend CronJob {name}")))?;
+                merge(&cron_jobs, &name, &patch, &format!("suspend CronJob {name}")).await?;
             }
             // The watch of StatefulSets reports when a cluster wakes.
             let next = if cause.reason == Reason::Hibernated.name() {
@@ -241,10 +228,8 @@ async fn apply_cron_job(
     };
     let setting = observe::settings(context, &access, schedule.spec.template.job.as_ref()).await?;
     let wanted = cron_job::build(schedule, &setting);
-    let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
-    let applied = cron_jobs.patch(&name, &parameters, &Patch::Apply(&wanted)).await;
-    match applied.map_err(ReconcileError::writing(format!("apply CronJob {name}"))) {
-        Ok(cron_job) => check(context, namespace, schedule, &cron_job.into_inner(), active).await,
+    match apply(&cron_jobs, &wanted, &format!("apply CronJob {name}")).await {
+        Ok(cron_job) => check(context, namespace, schedule, &cron_job, active).await,
         Err(error) if error.is_rejected_write() => {
             // The CronJob keeps running with the last accepted spec, but `suspend` must still take effect.
             if found.is_some() && schedule.spec.suspend {

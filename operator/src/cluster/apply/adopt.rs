@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::Target;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::patch::merging;
+use crate::k8s::patch::{merge, merging};
 use crate::k8s::{decode, managed_fields};
 
 impl Target<'_> {
@@ -54,8 +54,7 @@ impl Target<'_> {
         });
         let clusters = decode::clusters(self.client, self.namespace);
         let what = format!("release ownership of spec.size in EtcdCluster {name}");
-        let written = clusters.patch(&name, &merging(), &Patch::Merge(patch)).await;
-        match written.map_err(ReconcileError::writing(what)) {
+        match merge(&clusters, &name, &patch, &what).await {
             Err(error) if !error.is_conflict() => Err(error),
             _ => Ok(()),
         }

@@ -1,23 +1,18 @@
 //! Reads and writes a cluster's TLS Secrets, and creates its root password.
 
-use std::collections::BTreeMap;
-
-use futures::TryFutureExt;
 use futures::future::try_join_all;
-use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{Patch, PatchParams};
-use kube::{Api, ResourceExt};
-use muster_api::protocol::names::{Certificate, OPERATOR_MANAGER, RENEW_AUTHORITY};
+use kube::ResourceExt;
+use muster_api::protocol::names::{Certificate, RENEW_AUTHORITY};
 
 use super::Target;
 use crate::cluster::build;
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, Blocked};
-use crate::k8s::patch::as_operator;
+use crate::k8s::patch::{apply, create};
+use crate::k8s::read::get;
 use crate::pki::settings::{CertificateMaker, TlsPlan};
 use crate::pki::{
     CertificateState, Data, Expiry, PodTrust, Request, Secrets, advance, later, max_check_interval, take,
@@ -36,7 +31,7 @@ impl Target<'_> {
         running: &PodTrust,
         domain: &str,
     ) -> Result<(CertificateState, Vec<String>), ReconcileError> {
-        let (secrets, names) = (self.secrets(), cluster.names.secrets());
+        let names = cluster.names.secrets();
         let found = self.read_secrets(cluster, &names).await?;
         let mut before = found.iter().map(|secret| secret.as_ref().map(data));
         let before = Secrets {
@@ -49,7 +44,7 @@ impl Target<'_> {
         };
         let request = Request::new(&cluster.names, self.namespace, domain, plan);
         let now = Timestamp::now();
-        let next = match self.sources(cluster, plan, &request, &before, &secrets).await? {
+        let next = match self.sources(cluster, plan, &request, &before).await? {
             Some(sources) => take(&before, &sources, &request, running, now),
             None => advance(&before, &request, running, plan.renewal.as_deref(), now)?,
         };
@@ -57,15 +52,14 @@ impl Target<'_> {
         let authority = next.secrets.authority.as_ref();
         let authority = authority.filter(|data| before.authority.as_ref() != Some(data));
         if let Some(data) = authority {
-            self.write_secret(&secrets, cluster, &names[0], found[0].as_ref(), data)
-                .await?;
+            self.write_secret(cluster, &names[0], found[0].as_ref(), data).await?;
         }
         let certificates = Certificate::ALL.into_iter().zip(names.iter().zip(&found).skip(1));
         let changed = certificates.filter_map(|(which, (name, read))| {
             let data = next.secrets.certificates.get(&which)?;
             (before.certificates.get(&which) != Some(data)).then_some((name, read.as_ref(), data))
         });
-        let writes = changed.map(|(name, read, data)| self.write_secret(&secrets, cluster, name, read, data));
+        let writes = changed.map(|(name, read, data)| self.write_secret(cluster, name, read, data));
         try_join_all(writes).await?;
         let is_missing = |certificate: &Certificate| !next.secrets.certificates.contains_key(certificate);
         let incomplete = Certificate::MOUNTED.iter().any(is_missing);
@@ -98,10 +92,8 @@ impl Target<'_> {
     /// # Errors
     /// A request failed.
     pub(crate) async fn client_problem(&self, cluster: &ValidSpec) -> Result<Option<String>, ReconcileError> {
-        let (client, authority) = (
-            cluster.names.certificate(Certificate::Client),
-            cluster.names.authority(),
-        );
+        let client = cluster.names.certificate(Certificate::Client);
+        let authority = cluster.names.authority();
         let missing = format!("Secret {client} is missing, so new pods that mount it cannot start.");
         if cluster.paused {
             return Ok(Some(format!(
@@ -115,7 +107,7 @@ impl Target<'_> {
         {
             return Ok(None);
         }
-        let found = self.secrets().get_metadata_opt(&authority).await;
+        let found = self.api::<Secret>().get_metadata_opt(&authority).await;
         Ok(found.map_err(ReconcileError::reading("Secret"))?.is_none().then(|| {
             format!(
                 "{missing} Secret {authority} is missing too. Restore it from a copy, or rotate the CA now: `kubectl \
@@ -127,16 +119,15 @@ impl Target<'_> {
 
     /// Reads the named Secrets, and sets their owner reference and the root password's to match the retention policy.
     async fn read_secrets(&self, cluster: &ValidSpec, names: &[String]) -> Result<Vec<Option<Secret>>, ReconcileError> {
-        let secrets = self.secrets();
-        let read = try_join_all(names.iter().map(|name| secrets.get_opt(name)));
-        let read = read.map_err(ReconcileError::reading("certificates")).await?;
-        for Lenient(secret) in read.iter().flatten() {
+        let secrets = self.api::<Secret>();
+        let read = try_join_all(names.iter().map(|name| get(&secrets, name, "certificates"))).await?;
+        for secret in read.iter().flatten() {
             ownership::check("Secret", &secret.metadata, self.cluster)?;
         }
         let mut found = Vec::new();
         for secret in read {
             found.push(match secret {
-                Some(Lenient(secret)) => Some(self.set_owner(secret, cluster.data_owner()).await?),
+                Some(secret) => Some(self.set_owner(secret, cluster.data_owner()).await?),
                 None => None,
             });
         }
@@ -151,13 +142,8 @@ impl Target<'_> {
     /// # Errors
     /// The existing Secret has no password or is about to be deleted, or a request failed.
     pub(crate) async fn root_password(&self, cluster: &ValidSpec) -> Result<(), ReconcileError> {
-        let secrets = self.secrets();
         let name = build::root_password::source(cluster).name;
-        let found = secrets
-            .get_opt(&name)
-            .map_err(ReconcileError::reading("Secret"))
-            .await?;
-        let found = found.map(Lenient::into_inner);
+        let found = self.secret(&name).await?;
         if let Some(source) = &cluster.pods.root_password {
             let provided = build::root_password::provided(found.as_ref(), source, "spec.auth.rootPasswordFrom");
             return provided.map(drop).map_err(ReconcileError::NoPassword);
@@ -178,16 +164,12 @@ impl Target<'_> {
             }
             return Ok(());
         }
-        let wanted = Lenient(build::root_password::build(cluster));
-        let failed = ReconcileError::writing(format!("create Secret {name}"));
-        secrets.create(&as_operator(), &wanted).map_err(failed).await?;
-        Ok(())
+        self.create_secret(build::root_password::build(cluster)).await
     }
 
     /// Creates or updates a Secret, unless it has changed since it was read.
     async fn write_secret(
         &self,
-        secrets: &Api<Lenient<Secret>>,
         cluster: &ValidSpec,
         name: &str,
         read: Option<&Secret>,
@@ -195,29 +177,12 @@ impl Target<'_> {
     ) -> Result<(), ReconcileError> {
         let mut metadata = build::data_metadata(cluster, name);
         metadata.resource_version = read.and_then(ResourceExt::resource_version);
-        let bytes = data
-            .iter()
-            .map(|(key, text)| (key.clone(), ByteString(text.clone().into_bytes())));
-        let secret = Secret {
-            metadata,
-            data: Some(bytes.collect()),
-            type_: Some("kubernetes.io/tls".into()),
-            ..Secret::default()
-        };
-        let failed = ReconcileError::writing(format!("write Secret {name}"));
+        let secret = build::certificate::secret(metadata, data);
+        let what = format!("write Secret {name}");
         match read {
-            None => {
-                secrets.create(&as_operator(), &Lenient(secret)).map_err(failed).await?;
-            }
-            Some(_) => {
-                let parameters = PatchParams::apply(OPERATOR_MANAGER).force();
-                secrets
-                    .patch(name, &parameters, &Patch::Apply(&secret))
-                    .map_err(failed)
-                    .await?;
-            }
+            None => create(&self.api(), secret, &what).await,
+            Some(_) => apply(&self.api(), &secret, &what).await.map(drop),
         }
-        Ok(())
     }
 }
 
@@ -225,5 +190,5 @@ impl Target<'_> {
 pub(super) fn data(secret: &Secret) -> Data {
     let texts = secret.data.iter().flatten();
     let texts = texts.filter_map(|(key, bytes)| Some((key.clone(), String::from_utf8(bytes.0.clone()).ok()?)));
-    texts.collect::<BTreeMap<_, _>>()
+    texts.collect()
 }

@@ -2,8 +2,8 @@
 
 use futures::TryFutureExt;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use kube::ResourceExt;
 use kube::api::DynamicObject;
-use kube::{Resource, ResourceExt};
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::status::SeatStatus;
 use muster_api::gate::Permit;
@@ -14,7 +14,7 @@ use super::Target;
 use crate::cluster::plan::cleanup::CleanupPlan;
 use crate::k8s::decode;
 use crate::k8s::error::{ReconcileError, named};
-use crate::k8s::patch::{apply_status, delete_preconditions};
+use crate::k8s::patch::{apply_status, delete_preconditions, unless_gone};
 
 impl Target<'_> {
     /// Deletes the planned PVCs, unless they have changed since they were read, and removes the planned status entries.
@@ -53,30 +53,18 @@ impl Target<'_> {
         pvc: &Permit<PersistentVolumeClaim>,
         version: Option<&str>,
     ) -> Result<(), ReconcileError> {
-        let what = format!("delete PVC {}", pvc.name());
-        match self
-            .pvcs()
-            .delete(pvc.name(), &delete_preconditions(pvc.uid(), version))
-            .await
-        {
-            Err(kube::Error::Api(status)) if status.is_not_found() => Ok(()),
-            deleted => deleted.map(drop).map_err(ReconcileError::writing(what)),
-        }
+        let parameters = delete_preconditions(pvc.uid(), version);
+        let deleted = self.pvcs().delete(pvc.name(), &parameters).await;
+        unless_gone(deleted, &format!("delete PVC {}", pvc.name()))
     }
 
     /// Removes what the agent of a deleted pod has published, unless the EtcdCluster has changed since it was read.
     async fn drop_seat(&self, cluster: &DynamicObject, seat: &SeatStatus) -> Result<DynamicObject, ReconcileError> {
         let patch = json!({
-            "apiVersion": EtcdCluster::api_version(&()),
-            "kind": "EtcdCluster",
             "metadata": { "resourceVersion": cluster.resource_version() },
             "status": { "seats": [] },
         });
-        apply_status(self.client, cluster, &agent_manager(&seat.name), &patch)
-            .await
-            .map_err(ReconcileError::writing(format!(
-                "remove the status entry of {}",
-                seat.name
-            )))
+        let what = format!("remove the status entry of {}", seat.name);
+        apply_status(self.client, cluster, &agent_manager(&seat.name), patch, &what).await
     }
 }

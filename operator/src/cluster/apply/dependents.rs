@@ -5,21 +5,20 @@
 //! written only in the version that was read, and an orphan is adopted only if the EtcdCluster still exists after that read.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Debug;
 
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::Service;
 use kube::api::{ObjectMeta, PartialObjectMeta};
 use kube::core::Status;
-use kube::{Api, Resource, ResourceExt};
+use kube::{Resource, ResourceExt};
 use muster_api::protocol::workload::{DEPENDENTS, LOAD_BALANCER};
-use serde::de::DeserializeOwned;
 
 use super::Target;
 use crate::cluster::build::Dependents;
 use crate::cluster::build::fingerprint::{Dependent, DependentVersions};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
+use crate::k8s::read::get;
+use crate::k8s::watch::Kind;
 use crate::k8s::{decode, ownership};
 
 /// Annotations of the StatefulSet. An empty value needs no annotation.
@@ -88,16 +87,10 @@ impl Target<'_> {
     /// The existing object belongs to something else, or is an orphan of a deleted EtcdCluster, or a request failed.
     pub(super) async fn checked<K>(&self, object: &K) -> Result<K, ReconcileError>
     where
-        K: k8s_openapi::Resource
-            + Resource<DynamicType = (), Scope = NamespaceResourceScope>
-            + Clone
-            + Debug
-            + DeserializeOwned,
+        K: k8s_openapi::Resource + Resource<DynamicType = (), Scope = NamespaceResourceScope> + Kind,
     {
-        let api: Api<Lenient<PartialObjectMeta<K>>> = Api::namespaced(self.client.clone(), self.namespace);
-        let existing = api.get_opt(&object.name_any()).await;
         let mut wanted = object.clone();
-        if let Some(existing) = existing.map_err(ReconcileError::reading(K::KIND))? {
+        if let Some(existing) = get(&self.api::<PartialObjectMeta<K>>(), &object.name_any(), K::KIND).await? {
             ownership::check(K::KIND, existing.meta(), self.cluster)?;
             self.may_adopt(existing.meta()).await?;
             wanted.meta_mut().resource_version = existing.resource_version();
@@ -114,8 +107,7 @@ impl Target<'_> {
             return Ok(());
         }
         let clusters = decode::clusters(self.client, self.namespace);
-        let found = clusters.get_opt(self.cluster.name).await;
-        let found = found.map_err(ReconcileError::reading("EtcdCluster"))?;
+        let found = get(&clusters, self.cluster.name, "EtcdCluster").await?;
         let is_live =
             |owner: &ObjectMeta| owner.uid.as_deref() == Some(self.cluster.uid) && owner.deletion_timestamp.is_none();
         if found.is_some_and(|found| is_live(found.meta())) {

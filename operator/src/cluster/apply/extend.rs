@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
-use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
-use kube::{Api, Client, ResourceExt as _};
+use kube::{Client, ResourceExt as _};
 use muster_api::crd::tls::SecretNames;
 use muster_api::crd::users::issued_name;
 use muster_api::protocol::names::Certificate;
@@ -20,9 +19,9 @@ use super::users::CONCURRENCY;
 use crate::cluster::desired::certificates::next_extension;
 use crate::cluster::plan::requeue;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
-use crate::k8s::ownership;
+use crate::k8s::read::get;
 use crate::pki::extend::{Extension, PresentCas};
+use crate::pki::settings::CertificateMaker;
 use crate::pki::{CertificateState, Secrets, key};
 
 /// Extends the certificates if that is due, and returns the time until the next check.
@@ -34,9 +33,7 @@ pub(crate) async fn extend_certificates(
     cluster: &EtcdCluster,
 ) -> Result<Option<Duration>, ReconcileError> {
     let target = Target::new(client, cluster);
-    let sets: Api<Lenient<StatefulSet>> = Api::namespaced(client.clone(), target.namespace);
-    let set = sets.get_opt(target.cluster.name).await;
-    let Some(Lenient(set)) = set.map_err(ReconcileError::reading("StatefulSet"))? else {
+    let Some(set) = get(&target.api(), target.cluster.name, "StatefulSet").await? else {
         return Ok(None);
     };
     let now = Timestamp::now();
@@ -72,7 +69,7 @@ impl Target<'_> {
         };
         let cas = PresentCas::read(&own, self.cluster.name, now);
         // An offer must equal the present certificate, so a wrong name in the spec does no harm.
-        let given = given.map(|given| [&given.server, &given.peer, &given.agent].map(String::clone));
+        let given = given.and_then(|given| CertificateMaker::Person(given.clone()).source_names(&names));
         let mut of_cluster = Vec::new();
         for (which, secret) in &found {
             let mounted = Certificate::MOUNTED.iter().zip(given.iter().flatten());
@@ -119,12 +116,6 @@ impl Target<'_> {
             self.patch_secret(&secret.name_any(), &patch).await?;
         }
         Ok(extension)
-    }
-
-    /// The Secret with this name, unless it is missing or belongs to something else.
-    async fn own_secret(&self, name: &str) -> Result<Option<Secret>, ReconcileError> {
-        let found = self.secret(name).await?;
-        Ok(found.filter(|secret| ownership::check("Secret", &secret.metadata, self.cluster).is_ok()))
     }
 }
 

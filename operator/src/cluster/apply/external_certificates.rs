@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use futures::future::try_join_all;
-use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Api, ResourceExt};
@@ -15,8 +14,8 @@ use super::certificates::data;
 use crate::cluster::build::certificate;
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership;
+use crate::k8s::read::get;
 use crate::pki::settings::{CertificateMaker, TlsPlan};
 use crate::pki::{Issuance, Request, Secrets, Source, short_names};
 
@@ -35,14 +34,13 @@ impl Target<'_> {
         plan: &TlsPlan,
         request: &Request,
         own: &Secrets,
-        secrets: &Api<Lenient<Secret>>,
     ) -> Result<Option<BTreeMap<Certificate, Source>>, ReconcileError> {
         let Some(names) = plan.maker.source_names(&cluster.names) else {
             return Ok(None);
         };
         let CertificateMaker::CertManager(issuer) = &plan.maker else {
             let named = Certificate::MOUNTED.into_iter().zip(names);
-            let read = named.map(|(which, name)| read_source(secrets, which, name, Issuance::Done));
+            let read = named.map(|(which, name)| self.read_source(which, name, Issuance::Done));
             return Ok(Some(try_join_all(read).await?.into_iter().collect()));
         };
         let attempt = digest(format!("{}/{} {:?}", issuer.kind, issuer.name, plan.renewal).as_bytes());
@@ -54,7 +52,7 @@ impl Target<'_> {
                 fallback
             });
             let written = self.apply_certificate(&full, fallback.as_ref()).await;
-            let (_, mut source) = read_source(secrets, which, full.name_any(), issuance(&written)).await?;
+            let (_, mut source) = self.read_source(which, full.name_any(), issuance(&written)).await?;
             let denied = match &written {
                 Ok(written) => short_names::has_failed(written),
                 Err(error) => error.refused().is_some(),
@@ -71,6 +69,16 @@ impl Target<'_> {
             Ok::<_, ReconcileError>((which, source))
         });
         Ok(Some(try_join_all(read).await?.into_iter().collect()))
+    }
+
+    async fn read_source(
+        &self,
+        certificate: Certificate,
+        name: String,
+        issuance: Issuance,
+    ) -> Result<(Certificate, Source), ReconcileError> {
+        let data = get(&self.api(), &name, "certificates").await?.as_ref().map(data);
+        Ok((certificate, Source { name, data, issuance }))
     }
 
     /// Applies `wanted`, or `fallback` if the existing Certificate has already fallen back to it.
@@ -110,18 +118,6 @@ pub(super) fn issuance(written: &Result<DynamicObject, ReconcileError>) -> Issua
 
 fn has_fallen_back(existing: &DynamicObject, fallback: &DynamicObject) -> bool {
     existing.annotations().get(NAMES_REFUSED) == fallback.annotations().get(NAMES_REFUSED)
-}
-
-async fn read_source(
-    secrets: &Api<Lenient<Secret>>,
-    certificate: Certificate,
-    name: String,
-    issuance: Issuance,
-) -> Result<(Certificate, Source), ReconcileError> {
-    let found = secrets.get_opt(&name).await;
-    let found = found.map_err(ReconcileError::reading("certificates"))?;
-    let data = found.map(|secret| data(&secret.into_inner()));
-    Ok((certificate, Source { name, data, issuance }))
 }
 
 #[cfg(test)]
@@ -186,7 +182,7 @@ mod tests {
         let (service, mut server) = tower_test::mock::pair::<hyper::Request<Body>, Response<Body>>();
         let client = Client::new(service, "ns");
         let target = Target::new(&client, &object);
-        let (own, secrets) = (Secrets::default(), target.secrets());
+        let own = Secrets::default();
         let answering = async {
             while let Some((request, send)) = server.next_request().await {
                 let (head, body) = request.into_parts();
@@ -202,7 +198,7 @@ mod tests {
         };
         tokio::select! {
             () = answering => unreachable!(),
-            sources = target.sources(&cluster, plan, &request, &own, &secrets) => drop(sources.unwrap()),
+            sources = target.sources(&cluster, plan, &request, &own) => drop(sources.unwrap()),
         }
         has_short_names(stored.as_ref().unwrap())
     }

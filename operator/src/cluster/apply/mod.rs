@@ -3,24 +3,18 @@
 //! An [`Applied`] comes only from a [`Prepared`] that was applied or needs no write. The status of a successful
 //! reconciliation can be rendered only from an [`Applied`].
 
-use std::fmt::Debug;
-
-use futures::TryFutureExt;
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{Patch, PatchParams};
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::gate::SizePermit;
 use muster_api::protocol::birth::key;
-use muster_api::protocol::names::OPERATOR_MANAGER;
 use muster_api::protocol::workload::{POD_TEMPLATE, PODS_MISSED, SHRINK, SHRINK_GENERATION};
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use self::dependents::Marks;
@@ -28,8 +22,9 @@ use crate::cluster::build::prepared::{Prepared, RecordWrite, SetWrite};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::ClusterIdentity;
-use crate::k8s::patch::{as_operator, merging};
+use crate::k8s::patch::{self, create, merge};
 use crate::k8s::template_digest;
+use crate::k8s::watch::Kind;
 
 mod adopt;
 mod certificates;
@@ -108,6 +103,11 @@ impl<'a> Target<'a> {
             },
         }
     }
+
+    /// The API for the namespace's objects of one kind.
+    fn api<K: Resource<DynamicType = (), Scope = NamespaceResourceScope>>(&self) -> Api<Lenient<K>> {
+        Api::namespaced(self.client.clone(), self.namespace)
+    }
 }
 
 /// The marks that the StatefulSet does not have yet.
@@ -176,10 +176,9 @@ impl Target<'_> {
             // No manager owns a partition that the API server has defaulted, so no apply removes it, and it forbids OnDelete.
             "spec": { "updateStrategy": { "type": "OnDelete", "rollingUpdate": null } },
         });
-        let sets: Api<Lenient<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
         let what = format!("take ownership of the fields of StatefulSet {name}");
-        let written = sets.patch(&name, &merging(), &Patch::Merge(patch)).await;
-        Ok(written.map_err(ReconcileError::writing(what))?.resource_version())
+        let written: StatefulSet = merge(&self.api(), &name, &patch, &what).await?;
+        Ok(written.resource_version())
     }
 
     /// Applies the StatefulSet, records the digest of the resulting pod template, and withdraws an unwanted shrink. The
@@ -215,26 +214,16 @@ impl Target<'_> {
     }
 
     async fn annotate_set(&self, set: &StatefulSet, patch: Value) -> Result<StatefulSet, ReconcileError> {
-        let sets: Api<Lenient<StatefulSet>> = Api::namespaced(self.client.clone(), self.namespace);
-        let what = format!("annotate StatefulSet {}", set.name_any());
-        sets.patch(&set.name_any(), &merging(), &Patch::Merge(patch))
-            .map_ok(Lenient::into_inner)
-            .map_err(ReconcileError::writing(what))
-            .await
+        let name = set.name_any();
+        merge(&self.api(), &name, &patch, &format!("annotate StatefulSet {name}")).await
     }
 
     async fn write_record(&self, write: RecordWrite) -> Result<(), ReconcileError> {
-        let records: Api<Lenient<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
         match write {
             RecordWrite::None => Ok(()),
             RecordWrite::Create(record) => {
-                let parameters = as_operator();
                 let what = format!("create ConfigMap {}", record.name_any());
-                records
-                    .create(&parameters, &Lenient(record))
-                    .map_err(ReconcileError::writing(what))
-                    .await?;
-                Ok(())
+                create(&self.api(), record, &what).await
             }
             RecordWrite::Claim {
                 read,
@@ -252,7 +241,7 @@ impl Target<'_> {
                     patch["data"][key] = value.into();
                 }
                 let what = format!("adopt ConfigMap {}", wanted.name_any());
-                self.patch_record(&wanted.name_any(), patch, what).await
+                self.patch_record(&wanted.name_any(), patch, &what).await
             }
             RecordWrite::Note { read, name, notes } => {
                 let patch = json!({
@@ -260,34 +249,20 @@ impl Target<'_> {
                     "data": notes,
                 });
                 let what = format!("record the data's requirements in ConfigMap {name}");
-                self.patch_record(&name, patch, what).await
+                self.patch_record(&name, patch, &what).await
             }
         }
     }
 
-    async fn patch_record(&self, name: &str, patch: Value, what: String) -> Result<(), ReconcileError> {
-        let records: Api<Lenient<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
-        records
-            .patch(name, &merging(), &Patch::Merge(patch))
-            .map_err(ReconcileError::writing(what))
-            .await?;
-        Ok(())
+    async fn patch_record(&self, name: &str, patch: Value, what: &str) -> Result<(), ReconcileError> {
+        merge(&self.api::<ConfigMap>(), name, &patch, what).await.map(drop)
     }
 
     async fn server_side_apply<K>(&self, object: &K) -> Result<K, ReconcileError>
     where
-        K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + Debug + DeserializeOwned + Serialize,
+        K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Kind + Serialize,
     {
-        let api: Api<Lenient<K>> = Api::namespaced(self.client.clone(), self.namespace);
-        let name = object.name_any();
-        let what = format!("apply {} {name}", K::kind(&()));
-        api.patch(
-            &name,
-            &PatchParams::apply(OPERATOR_MANAGER).force(),
-            &Patch::Apply(object),
-        )
-        .map_ok(Lenient::into_inner)
-        .map_err(ReconcileError::writing(what))
-        .await
+        let what = format!("apply {} {}", K::kind(&()), object.name_any());
+        patch::apply(&self.api(), object, &what).await
     }
 }

@@ -1,15 +1,14 @@
 //! Applies or deletes the NetworkPolicy, the only dependent that the spec can disable.
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
-use kube::Api;
 use kube::api::{ObjectMeta, PartialObjectMeta};
 use muster_api::Names;
 
 use super::Target;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, Blocked};
 use crate::k8s::patch::delete_preconditions;
+use crate::k8s::read::get;
 
 impl Target<'_> {
     /// Calls [`Self::checked`] if a NetworkPolicy is wanted, and adds the advice that applies only to this kind.
@@ -35,13 +34,10 @@ impl Target<'_> {
             return Ok(Some(self.server_side_apply(policy).await?.metadata));
         }
         let name = Names::new(self.cluster.name).network_policy();
-        let policies: Api<Lenient<PartialObjectMeta<NetworkPolicy>>> =
-            Api::namespaced(self.client.clone(), self.namespace);
-        let found = policies.get_opt(&name).await;
-        let Some(found) = found.map_err(ReconcileError::reading("NetworkPolicy"))? else {
+        let policies = self.api::<PartialObjectMeta<NetworkPolicy>>();
+        let Some(PartialObjectMeta { metadata, .. }) = get(&policies, &name, "NetworkPolicy").await? else {
             return Ok(None);
         };
-        let metadata = found.into_inner().metadata;
         if ownership::check("NetworkPolicy", &metadata, self.cluster).is_err() {
             return Ok(ownership::is_labelled(&metadata, self.cluster.name).then_some(metadata));
         }

@@ -1,7 +1,7 @@
 //! Writes to PVCs: their metadata, creation and expansion. Also removes the owner references of retained data.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use kube::api::{PartialObjectMeta, Patch};
+use kube::api::PartialObjectMeta;
 use kube::{Api, ResourceExt};
 use muster_api::protocol::names::{CLAIM_CLUSTER, CLAIM_POD, CLAIM_SIZE, CLUSTER_LABEL};
 use serde_json::{Value, json};
@@ -12,12 +12,12 @@ use crate::cluster::plan::pvcs::PvcUpdate;
 use crate::cluster::plan::retain::RetainPlan;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
-use crate::k8s::patch::{as_operator, merging};
+use crate::k8s::patch::{create, merge};
 
 impl Target<'_> {
     /// A metadata-only client for the namespace's PVCs.
     pub(super) fn pvcs(&self) -> Api<Lenient<PartialObjectMeta<PersistentVolumeClaim>>> {
-        Api::namespaced(self.client.clone(), self.namespace)
+        self.api()
     }
 
     /// Patches the annotations, labels and owner references of PVCs, unless a PVC has changed since it was read.
@@ -25,14 +25,9 @@ impl Target<'_> {
     /// # Errors
     /// A request failed. The remaining PVCs were not patched.
     pub(crate) async fn mark_pvcs(&self, updates: &[PvcUpdate]) -> Result<(), ReconcileError> {
-        let pvcs = self.pvcs();
         for update in updates {
-            let patch = Patch::Merge(patch(update));
-            let written = pvcs.patch(&update.name, &merging(), &patch).await;
-            written.map_err(ReconcileError::writing(format!(
-                "update the metadata of PVC {}",
-                update.name
-            )))?;
+            let what = format!("update the metadata of PVC {}", update.name);
+            merge(&self.pvcs(), &update.name, &patch(update), &what).await?;
         }
         Ok(())
     }
@@ -43,16 +38,13 @@ impl Target<'_> {
     /// # Errors
     /// A request failed for another reason than a rejection or an existing PVC.
     pub(super) async fn create_pvcs(&self, pvcs: Vec<PersistentVolumeClaim>) -> Result<(), ReconcileError> {
-        let api: Api<Lenient<PersistentVolumeClaim>> = Api::namespaced(self.client.clone(), self.namespace);
-        let parameters = as_operator();
         for pvc in pvcs {
-            let name = pvc.name_any();
-            let made = api.create(&parameters, &Lenient(pvc)).await;
-            match made.map_err(ReconcileError::writing(format!("create PVC {name}"))) {
+            let what = format!("create PVC {}", pvc.name_any());
+            match create(&self.api(), pvc, &what).await {
                 Err(error) if error.refused().is_some() => tracing::warn!(cluster = self.cluster.name, "{error}"),
                 // A foreign PVC, or one that an earlier seat left behind.
                 Err(error) if error.is_already_there() => {}
-                done => drop(done?),
+                done => done?,
             }
         }
         Ok(())
@@ -67,9 +59,8 @@ impl Target<'_> {
             "metadata": { "resourceVersion": request.resource_version },
             "spec": { "resources": { "requests": { "storage": request.size } } },
         });
-        let written = self.pvcs().patch(&request.pvc, &merging(), &Patch::Merge(patch)).await;
         let what = format!("expand PVC {}", request.pvc);
-        match written.map_err(ReconcileError::writing(what)) {
+        match merge(&self.pvcs(), &request.pvc, &patch, &what).await {
             Ok(_) => Ok(None),
             Err(error) => error.refused().map(|words| Some(words.to_owned())).ok_or(error),
         }
@@ -88,7 +79,7 @@ impl Target<'_> {
         let patch = json!({ "metadata": { "resourceVersion": record.resource_version, "ownerReferences": owners } });
         let name = record.name.clone().unwrap_or_default();
         let what = format!("release ConfigMap {name}");
-        self.patch_record(&name, patch, what).await
+        self.patch_record(&name, patch, &what).await
     }
 }
 

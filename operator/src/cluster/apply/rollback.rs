@@ -2,8 +2,7 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::api::Patch;
-use kube::{Api, Resource, ResourceExt};
+use kube::ResourceExt;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::protocol::rollback::order::{ROLLBACK_MANAGER, RollbackStatus};
 use muster_api::protocol::rollback::record::{HINT, REQUEST};
@@ -11,8 +10,7 @@ use serde_json::json;
 
 use super::Target;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
-use crate::k8s::patch::{apply_status, merging};
+use crate::k8s::patch::apply_status;
 
 impl Target<'_> {
     /// Writes or withdraws the request, unless the record has changed since it was read: the switch may have begun.
@@ -21,13 +19,8 @@ impl Target<'_> {
     /// The request failed.
     pub(crate) async fn request_rollback(&self, record: &ConfigMap, json: Option<&str>) -> Result<(), ReconcileError> {
         let patch = json!({ "metadata": { "resourceVersion": record.resource_version() }, "data": { REQUEST: json } });
-        let records: Api<Lenient<ConfigMap>> = Api::namespaced(self.client.clone(), self.namespace);
-        let written = records
-            .patch(&record.name_any(), &merging(), &Patch::Merge(patch))
-            .await;
-        written.map(drop).map_err(ReconcileError::writing(
-            "update the rollback request in the birth record",
-        ))
+        let what = "update the rollback request in the birth record";
+        self.patch_record(&record.name_any(), patch, what).await
     }
 
     /// Sets or removes the annotation that makes the agents read the birth record.
@@ -48,12 +41,8 @@ impl Target<'_> {
         cluster: &EtcdCluster,
         status: &RollbackStatus,
     ) -> Result<(), ReconcileError> {
-        let patch = json!({
-            "apiVersion": EtcdCluster::api_version(&()), "kind": "EtcdCluster", "status": { "rollback": status },
-        });
-        let written = apply_status(self.client, cluster, ROLLBACK_MANAGER, &patch).await;
-        written
-            .map(drop)
-            .map_err(ReconcileError::writing("update status.rollback"))
+        let patch = json!({ "status": { "rollback": status } });
+        apply_status(self.client, cluster, ROLLBACK_MANAGER, patch, "update status.rollback").await?;
+        Ok(())
     }
 }

@@ -1,23 +1,38 @@
-//! The owner references of a cluster's Secrets. The CA and the root password have to exist exactly as long as the data:
-//! with new ones, a cluster that resumes from retained PVCs would lock out every client.
+//! The requests for a cluster's Secrets, and their owner references. The CA and the root password have to exist exactly as
+//! long as the data: with new ones, a cluster that resumes from retained PVCs would lock out every client.
 
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use kube::api::Patch;
-use kube::{Api, ResourceExt};
+use kube::ResourceExt;
 use muster_api::Names;
 use muster_api::crd::inherited::InheritedMetadata;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::Target;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership;
-use crate::k8s::patch::merging;
+use crate::k8s::patch::{create, merge};
+use crate::k8s::read::get;
 
 impl Target<'_> {
-    pub(super) fn secrets(&self) -> Api<Lenient<Secret>> {
-        Api::namespaced(self.client.clone(), self.namespace)
+    pub(super) async fn secret(&self, name: &str) -> Result<Option<Secret>, ReconcileError> {
+        get(&self.api(), name, "Secret").await
+    }
+
+    /// The Secret with this name, unless it is missing or belongs to something else.
+    pub(super) async fn own_secret(&self, name: &str) -> Result<Option<Secret>, ReconcileError> {
+        let found = self.secret(name).await?;
+        Ok(found.filter(|secret| ownership::check("Secret", &secret.metadata, self.cluster).is_ok()))
+    }
+
+    pub(super) async fn create_secret(&self, secret: Secret) -> Result<(), ReconcileError> {
+        let what = format!("create Secret {}", secret.name_any());
+        create(&self.api(), secret, &what).await
+    }
+
+    pub(super) async fn patch_secret(&self, name: &str, patch: &Value) -> Result<(), ReconcileError> {
+        let what = format!("write Secret {name}");
+        merge(&self.api::<Secret>(), name, patch, &what).await.map(drop)
     }
 
     /// Adds the EtcdCluster's owner reference to a Secret, or removes it if `owner` is `None`. Other owners are kept.
@@ -46,9 +61,7 @@ impl Target<'_> {
         let mut metadata = json!({ "resourceVersion": secret.resource_version(), "ownerReferences": owners });
         self.inherited.replace(&inherited, &mut metadata);
         let patch = json!({ "metadata": metadata });
-        let patched = self.secrets().patch(&name, &merging(), &Patch::Merge(patch)).await;
-        let patched = patched.map_err(ReconcileError::writing(format!("set the owner of Secret {name}")))?;
-        Ok(patched.into_inner())
+        merge(&self.api(), &name, &patch, &format!("set the owner of Secret {name}")).await
     }
 
     /// Calls [`Self::set_owner`] on the named Secret, if it exists and belongs to the cluster.
@@ -56,11 +69,7 @@ impl Target<'_> {
     /// # Errors
     /// A request failed.
     pub(super) async fn set_owner_of(&self, name: &str, owner: Option<&OwnerReference>) -> Result<(), ReconcileError> {
-        let found = self.secrets().get_opt(name).await;
-        let found = found
-            .map_err(ReconcileError::reading("Secret"))?
-            .map(Lenient::into_inner);
-        match found.filter(|secret| ownership::check("Secret", &secret.metadata, self.cluster).is_ok()) {
+        match self.own_secret(name).await? {
             Some(secret) => self.set_owner(secret, owner).await.map(drop),
             None => Ok(()),
         }

@@ -1,14 +1,10 @@
 //! Creates the key that signs etcd's login tokens.
 
-use futures::TryFutureExt;
-
 use super::Target;
 use crate::cluster::build;
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership;
-use crate::k8s::patch::as_operator;
 
 impl Target<'_> {
     /// Ensures that the key exists. An existing one never changes, because running members have read it.
@@ -16,21 +12,12 @@ impl Target<'_> {
     /// # Errors
     /// A request failed.
     pub(crate) async fn token_key(&self, cluster: &ValidSpec) -> Result<(), ReconcileError> {
-        let (secrets, name) = (self.secrets(), cluster.names.token_key());
-        let found = secrets
-            .get_opt(&name)
-            .map_err(ReconcileError::reading("Secret"))
-            .await?;
-        match found.map(Lenient::into_inner) {
+        match self.secret(&cluster.names.token_key()).await? {
             Some(secret) if ownership::check("Secret", &secret.metadata, self.cluster).is_ok() => {
                 self.set_owner(secret, cluster.data_owner()).await.map(drop)
             }
             Some(_) => Ok(()),
-            None => {
-                let wanted = Lenient(build::token_key::build(cluster));
-                let failed = ReconcileError::writing(format!("create Secret {name}"));
-                secrets.create(&as_operator(), &wanted).map_err(failed).await.map(drop)
-            }
+            None => self.create_secret(build::token_key::build(cluster)).await,
         }
     }
 }

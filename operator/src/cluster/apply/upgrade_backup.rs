@@ -66,7 +66,7 @@ pub(super) async fn ensure(
         Some(asked) => check_or_start(context, cluster, set, &schedule, asked).await?,
         None => BackupProgress::Awaited("The backup is about to start.".to_owned()),
     };
-    let requested = |at: Option<Timestamp>| UpgradeBackup::Requested(seconds(at.unwrap_or(now)));
+    let requested = |at: Option<Timestamp>| UpgradeBackup::Requested(format!("{:.0}", at.unwrap_or(now)));
     let (asked, state) = match (state, asked) {
         // The time stays recorded until the template changes, which a change of the size may delay.
         (BackupProgress::Complete, asked) => return Ok((resolved, requested(asked))),
@@ -202,11 +202,6 @@ fn asked_at(set: &StatefulSet) -> Option<Timestamp> {
 /// Whether a request made at `asked` still counts.
 fn is_recent(asked: Timestamp, now: Timestamp) -> bool {
     asked <= now && now.duration_since(asked) < FRESH
-}
-
-/// Formats a time in whole seconds.
-fn seconds(at: Timestamp) -> String {
-    format!("{at:.0}")
 }
 
 fn is_saved_since(published: &EtcdClusterStatus, asked: Timestamp) -> bool {

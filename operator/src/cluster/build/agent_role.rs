@@ -1,12 +1,13 @@
 //! The Role and RoleBinding of a cluster's agents, which read what their seat depends on and report its state.
 
-use k8s_openapi::api::rbac::v1::{PolicyRule, Role, RoleBinding, RoleRef, Subject};
+use k8s_openapi::api::rbac::v1::{PolicyRule, Role, RoleBinding, Subject};
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::protocol::declared_users;
 use muster_api::protocol::names::GROUP;
 
 use super::metadata;
 use crate::cluster::desired::DesiredCluster;
+use crate::k8s::rbac::{role_ref, rule};
 
 pub(super) fn role(cluster: &DesiredCluster) -> Role {
     Role {
@@ -19,11 +20,7 @@ pub(super) fn binding(cluster: &DesiredCluster) -> RoleBinding {
     let account = cluster.spec.names.agent_account();
     RoleBinding {
         metadata: metadata(&cluster.spec, &account),
-        role_ref: RoleRef {
-            api_group: "rbac.authorization.k8s.io".into(),
-            kind: "Role".into(),
-            name: account.clone(),
-        },
+        role_ref: role_ref("Role", &account),
         subjects: Some(vec![Subject {
             kind: "ServiceAccount".into(),
             name: account,
@@ -60,17 +57,6 @@ fn rules(cluster: &DesiredCluster) -> Vec<PolicyRule> {
         rules.push(rule("", &["secrets"], &["get"], &[&list]));
     }
     rules
-}
-
-fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[&str]) -> PolicyRule {
-    let owned = |texts: &[&str]| texts.iter().map(ToString::to_string).collect::<Vec<_>>();
-    PolicyRule {
-        api_groups: Some(vec![group.to_owned()]),
-        resources: Some(owned(resources)),
-        verbs: owned(verbs),
-        resource_names: (!names.is_empty()).then(|| owned(names)),
-        ..PolicyRule::default()
-    }
 }
 
 #[cfg(test)]

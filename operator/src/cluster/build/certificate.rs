@@ -1,14 +1,27 @@
-//! The cert-manager Certificates of a cluster.
+//! The cert-manager Certificates of a cluster, and the Secrets with its own certificates.
 
 use std::time::Duration;
 
-use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
+use k8s_openapi::ByteString;
+use k8s_openapi::api::core::v1::Secret;
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ObjectMeta};
 use muster_api::crd::tls::IssuerRef;
 use muster_api::protocol::names::Certificate;
 use serde_json::json;
 
 use crate::cluster::spec::ValidSpec;
-use crate::pki::{Request, Subject};
+use crate::pki::{Data, Request, Subject};
+
+/// Builds the Secret of a CA or a certificate.
+pub(crate) fn secret(metadata: ObjectMeta, data: &Data) -> Secret {
+    let entry = |(key, text): (String, String)| (key, ByteString(text.into_bytes()));
+    Secret {
+        metadata,
+        data: Some(data.clone().into_iter().map(entry).collect()),
+        type_: Some("kubernetes.io/tls".into()),
+        ..Secret::default()
+    }
+}
 
 /// cert-manager's `Certificate` resource.
 pub(crate) fn kind() -> ApiResource {

@@ -3,11 +3,10 @@
 
 use k8s_openapi::DeepMerge;
 use k8s_openapi::api::core::v1::{
-    Container, ContainerPort, EnvVar, ExecAction, HTTPGetAction, Lifecycle, LifecycleHandler, PodSpec, PodTemplateSpec,
-    Probe, ResourceRequirements, SecurityContext,
+    Container, EnvVar, ExecAction, Lifecycle, LifecycleHandler, PodSpec, PodTemplateSpec, Probe, ResourceRequirements,
+    SecurityContext,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use muster_api::crd::network::HTTP_PORT_NAME;
 use muster_api::crd::template::PodSettings;
 use muster_api::protocol::names::{
@@ -16,7 +15,7 @@ use muster_api::protocol::names::{
 };
 
 use crate::cluster::desired::DesiredCluster;
-use crate::k8s::container::{confined, field, json_logs, mount, quantities, unprivileged, value};
+use crate::k8s::container::{confined, field, json_logs, mount, port, probe, quantities, unprivileged, value};
 use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, HTTP_PORT, OPTIONAL, POD_ANNOTATIONS, SERVER_NAME, TRUST};
 
 mod environment;
@@ -120,6 +119,7 @@ fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
 }
 
 fn agent(cluster: &DesiredCluster, image: &str) -> Container {
+    let pods = &cluster.spec.pods;
     let mut env = vec![
         field("POD_NAME", "metadata.name"),
         field("POD_NAMESPACE", "metadata.namespace"),
@@ -128,24 +128,21 @@ fn agent(cluster: &DesiredCluster, image: &str) -> Container {
         // A Service may publish the pod in another IP family than its primary one.
         field("POD_IPS", "status.podIPs"),
         value("MUSTER_CLUSTER", cluster.spec.names.cluster()),
-        value(ETCD_IMAGE, &cluster.spec.pods.image),
+        value(ETCD_IMAGE, &pods.image),
     ];
     let peer_service = cluster.spec.names.other_peer_service();
     env.extend(peer_service.map(|name| value("MUSTER_PEER_SERVICE", &name)));
-    if !cluster.spec.pods.options.is_empty() {
-        env.push(value(
-            ETCD_OPTIONS,
-            &serde_json::json!(cluster.spec.pods.options).to_string(),
-        ));
+    if !pods.options.is_empty() {
+        env.push(value(ETCD_OPTIONS, &serde_json::json!(pods.options).to_string()));
     }
-    if let Some(port) = cluster.spec.pods.http_port {
+    if let Some(port) = pods.http_port {
         env.push(value(HTTP_PORT, &port.to_string()));
     }
-    if let Some(level) = cluster.spec.pods.agent_log {
+    if let Some(level) = pods.agent_log {
         env.push(value("MUSTER_LOG", level.filter()));
     }
-    env.extend(json_logs(cluster.spec.pods.json_logs));
-    if let Some(domain) = &cluster.spec.pods.domain {
+    env.extend(json_logs(pods.json_logs));
+    if let Some(domain) = &pods.domain {
         env.push(value("MUSTER_DOMAIN", domain));
     }
     let mut mounts = vec![
@@ -172,14 +169,7 @@ fn agent(cluster: &DesiredCluster, image: &str) -> Container {
             ..Lifecycle::default()
         }),
         liveness_probe: Some(probe("/livez", AGENT_PORT, 10, 5, 6)),
-        resources: Some(
-            cluster
-                .spec
-                .pods
-                .agent_resources
-                .clone()
-                .unwrap_or_else(default_agent_resources),
-        ),
+        resources: Some(pods.agent_resources.clone().unwrap_or_else(default_agent_resources)),
         security_context: Some(confined()),
         volume_mounts: Some(mounts),
         ..Container::default()
@@ -205,6 +195,7 @@ fn default_etcd_resources() -> ResourceRequirements {
 }
 
 fn etcd(cluster: &DesiredCluster) -> Container {
+    let pods = &cluster.spec.pods;
     let mut mounts = vec![mount("run", RUN_DIR, None), mount(CLAIM_TEMPLATE, DATA_DIR, None)];
     let mut ports = vec![
         port("client", CLIENT_PORT),
@@ -212,7 +203,7 @@ fn etcd(cluster: &DesiredCluster) -> Container {
         port("metrics", METRICS_PORT),
         port("readiness", READINESS_PORT),
     ];
-    ports.extend(cluster.spec.pods.http_port.map(|number| port(HTTP_PORT_NAME, number)));
+    ports.extend(pods.http_port.map(|number| port(HTTP_PORT_NAME, number)));
     let mut env = Vec::new();
     if cluster.trust.is_some() {
         mounts.push(mount(TLS_VOLUME, TLS_DIR, Some(true)));
@@ -230,8 +221,8 @@ fn etcd(cluster: &DesiredCluster) -> Container {
         env.extend(optional(cluster));
         ports.push(port("peer-transit", TRANSIT_PORT));
     }
-    env.extend(json_logs(cluster.spec.pods.json_logs));
-    env.extend(environment::kept(&cluster.spec.pods.settings));
+    env.extend(json_logs(pods.json_logs));
+    env.extend(environment::kept(&pods.settings));
     Container {
         name: "etcd".into(),
         image: Some(cluster.etcd_image()),
@@ -247,14 +238,7 @@ fn etcd(cluster: &DesiredCluster) -> Container {
         startup_probe: startup_probe(cluster),
         liveness_probe: Some(probe("/livez", READINESS_PORT, 10, 5, 6)),
         readiness_probe: Some(probe("/readyz", READINESS_PORT, 1, 5, 1)),
-        resources: Some(
-            cluster
-                .spec
-                .pods
-                .resources
-                .clone()
-                .unwrap_or_else(default_etcd_resources),
-        ),
+        resources: Some(pods.resources.clone().unwrap_or_else(default_etcd_resources)),
         security_context: Some(confined()),
         env: some(env),
         volume_mounts: Some(mounts),
@@ -280,32 +264,10 @@ fn optional(cluster: &DesiredCluster) -> Option<EnvVar> {
     cluster.tls_is_optional().then(|| value(OPTIONAL, "true"))
 }
 
-fn probe(path: &str, port: u16, period: i32, timeout: i32, failures: i32) -> Probe {
-    Probe {
-        http_get: Some(HTTPGetAction {
-            path: Some(path.into()),
-            port: IntOrString::Int(port.into()),
-            ..HTTPGetAction::default()
-        }),
-        period_seconds: Some(period),
-        timeout_seconds: Some(timeout),
-        failure_threshold: Some(failures),
-        ..Probe::default()
-    }
-}
-
 fn exec(command: &[&str]) -> LifecycleHandler {
     let command = Some(command.iter().map(ToString::to_string).collect());
     LifecycleHandler {
         exec: Some(ExecAction { command }),
         ..LifecycleHandler::default()
-    }
-}
-
-fn port(name: &str, number: u16) -> ContainerPort {
-    ContainerPort {
-        name: Some(name.into()),
-        container_port: number.into(),
-        ..ContainerPort::default()
     }
 }

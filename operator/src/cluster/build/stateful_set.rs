@@ -58,34 +58,7 @@ pub(super) fn same_strategy(live: &StatefulSet, wanted: &StatefulSet) -> bool {
 pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Template) -> StatefulSet {
     let mut metadata = metadata(&cluster.spec, cluster.spec.names.stateful_set());
     if cluster.spec.owner.is_some() {
-        let mut annotations = annotations(plan, &template);
-        let noted = cluster.certificates.as_ref().map(ToString::to_string);
-        annotations.extend(noted.map(|noted| (CERTIFICATES.to_owned(), noted)));
-        let listener = cluster.switch.listener.clone();
-        annotations.extend(listener.map(|listener| (PEER_LISTENER.to_owned(), listener)));
-        let wish = cluster.auth_wish.text();
-        annotations.extend(wish.map(|wish| (AUTH.to_owned(), wish.to_owned())));
-        let users = cluster.user_state.digest.clone();
-        annotations.extend(users.map(|digest| (declared_users::ANNOTATION.to_owned(), digest)));
-        let back = cluster.versions.asked.map(|version| version.to_string());
-        annotations.extend(back.map(|version| (DOWNGRADE.to_owned(), version)));
-        if let UpgradeBackup::Requested(at) = &cluster.upgrade_backup {
-            annotations.insert(BACKUP_ASKED.to_owned(), at.clone());
-        }
-        let retires = cluster.migrating && cluster.spec.joins.as_ref().is_some_and(|join| join.retire);
-        annotations.extend(retires.then(|| (RETIRE.to_owned(), true.to_string())));
-        let before: Vec<_> = cluster.predecessors.iter().map(ToString::to_string).collect();
-        annotations.extend((!before.is_empty()).then(|| (PREDECESSORS.to_owned(), before.join(","))));
-        let settings = cluster.spec.defragmentation.text();
-        annotations.extend(settings.map(|text| (DEFRAGMENTATION.to_owned(), text)));
-        let early = cluster.spec.early_compaction.text();
-        annotations.extend(early.map(|text| (EARLY_COMPACTION.to_owned(), text.to_owned())));
-        let change = cluster.spec.leader_change.text();
-        annotations.extend(change.map(|text| (LEADER_CHANGE.to_owned(), text.to_owned())));
-        let sick = cluster.spec.sick_member_policy.unwrap_or_default().text();
-        annotations.extend(sick.map(|text| (SICK_MEMBER_POLICY.to_owned(), text.to_owned())));
-        let policy = cluster.spec.slow_disk_policy.text();
-        annotations.extend(policy.map(|text| (SLOW_DISK_POLICY.to_owned(), text.to_owned())));
+        let annotations = annotations(cluster, plan, &template);
         metadata.annotations.get_or_insert_default().extend(annotations);
     }
     StatefulSet {
@@ -114,20 +87,38 @@ pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Templat
     }
 }
 
-fn annotations(plan: &SizePlan, template: &Template) -> BTreeMap<String, String> {
-    let mut annotations = BTreeMap::from([
-        (APPLIED_REPLICAS.to_owned(), plan.replicas.to_string()),
-        (APPLIED_SIZE.to_owned(), plan.size.to_string()),
-        (POD_PLAN.to_owned(), template.fingerprint.clone()),
-        (VERSION.to_owned(), template.version.clone()),
-    ]);
-    if let Some(image) = &template.agent {
-        annotations.insert(AGENT_IMAGE.to_owned(), image.clone());
-    }
-    if let Some(shrink) = plan.shrink {
-        annotations.insert(SHRINK.to_owned(), shrink.to_string());
-    }
-    annotations
+fn annotations(cluster: &DesiredCluster, plan: &SizePlan, template: &Template) -> BTreeMap<String, String> {
+    let spec = &cluster.spec;
+    let backup_asked = match &cluster.upgrade_backup {
+        UpgradeBackup::Requested(at) => Some(at.clone()),
+        UpgradeBackup::NotNeeded | UpgradeBackup::Skipped(_) => None,
+    };
+    let retires = cluster.migrating && spec.joins.as_ref().is_some_and(|join| join.retire);
+    let before: Vec<_> = cluster.predecessors.iter().map(ToString::to_string).collect();
+    let sick = spec.sick_member_policy.unwrap_or_default();
+    let all = [
+        (APPLIED_REPLICAS, Some(plan.replicas.to_string())),
+        (APPLIED_SIZE, Some(plan.size.to_string())),
+        (POD_PLAN, Some(template.fingerprint.clone())),
+        (VERSION, Some(template.version.clone())),
+        (AGENT_IMAGE, template.agent.clone()),
+        (SHRINK, plan.shrink.map(|shrink| shrink.to_string())),
+        (CERTIFICATES, cluster.certificates.as_ref().map(ToString::to_string)),
+        (PEER_LISTENER, cluster.switch.listener.clone()),
+        (AUTH, cluster.auth_wish.text().map(str::to_owned)),
+        (declared_users::ANNOTATION, cluster.user_state.digest.clone()),
+        (DOWNGRADE, cluster.versions.asked.map(|version| version.to_string())),
+        (BACKUP_ASKED, backup_asked),
+        (RETIRE, retires.then(|| true.to_string())),
+        (PREDECESSORS, (!before.is_empty()).then(|| before.join(","))),
+        (DEFRAGMENTATION, spec.defragmentation.text()),
+        (EARLY_COMPACTION, spec.early_compaction.text().map(str::to_owned)),
+        (LEADER_CHANGE, spec.leader_change.text().map(str::to_owned)),
+        (SICK_MEMBER_POLICY, sick.text().map(str::to_owned)),
+        (SLOW_DISK_POLICY, spec.slow_disk_policy.text().map(str::to_owned)),
+    ];
+    let present = |(key, value): (&str, Option<String>)| Some((key.to_owned(), value?));
+    all.into_iter().filter_map(present).collect()
 }
 
 /// The StatefulSet never deletes PVCs: on scale-down that would destroy a hibernating cluster, and a deleted

@@ -1,6 +1,6 @@
 //! Reads the inputs of a reconciliation from the API server, never from the cache.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::TryFutureExt;
@@ -22,6 +22,7 @@ use crate::k8s::diagnose::{self, Obstacle};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, has_v1_labels};
+use crate::k8s::read::get;
 use crate::k8s::{decode, response_limits};
 
 mod admission;
@@ -132,19 +133,15 @@ pub(crate) async fn observe(
     let selected = ListParams::default().labels(&names.selector_text());
     let record = names.birth_record();
     let (cluster, set, record, found) = futures::try_join!(
-        clusters.get_opt(name).map_err(ReconcileError::reading("EtcdCluster")),
-        sets.get_opt(names.stateful_set())
-            .map_err(ReconcileError::reading("StatefulSet")),
-        records
-            .get_opt(&record)
-            .map_err(ReconcileError::reading("birth record")),
+        get(&clusters, name, "EtcdCluster"),
+        get(&sets, names.stateful_set(), "StatefulSet"),
+        get(&records, &record, "birth record"),
         response_limits::list(&pods, &selected, |pod| seen(&names, pod.0)).map_err(ReconcileError::reading("pods")),
     )?;
-    let (set, record) = (set.map(Lenient::into_inner), record.map(Lenient::into_inner));
     let Some(cluster) = cluster.filter(|cluster| cluster.meta().deletion_timestamp.is_none()) else {
         return Ok(None);
     };
-    let cluster = decode::read(cluster.0)?;
+    let cluster = decode::read(cluster)?;
     let has_selector = set.as_ref().is_some_and(|set| format_v1::has_selector(set, &names));
     let was_legacy = has_selector || is_legacy(record.as_ref(), &names);
     // If the StatefulSet is missing, its pods of format version 1 may still run.
@@ -224,6 +221,12 @@ fn seen(names: &Names, mut pod: Pod) -> Option<(PodView, Pod)> {
 fn is_of_set(names: &Names, pod: &Pod) -> bool {
     let controller = ownership::controller(&pod.metadata);
     controller.is_none_or(|owner| ownership::is_stateful_set(owner, names.stateful_set()))
+}
+
+/// The seats whose pods are ready and not terminating.
+pub(crate) fn ready_seats(pods: &[PodView]) -> BTreeSet<u32> {
+    let ready = pods.iter().filter(|pod| pod.ready && !pod.terminating);
+    ready.map(|pod| pod.seat).collect()
 }
 
 impl PodView {

@@ -6,6 +6,7 @@ use kube::{Api, Client};
 use super::PodView;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
+use crate::k8s::read::get;
 use crate::k8s::template_digest;
 
 /// Reads the revision of pods that have no StatefulSet, or that of the operator's template if another writer has
@@ -25,13 +26,9 @@ pub(super) async fn read(
     }
     let revisions: Api<Lenient<ControllerRevision>> = Api::namespaced(client.clone(), namespace);
     for name in candidates(set, pods) {
-        let found = revisions.get_opt(&name).await;
-        let found = found.map_err(ReconcileError::reading("ControllerRevision"))?;
-        let found = found.map(Lenient::into_inner);
-        let fits = |found: &ControllerRevision| match written.flatten() {
-            Some(written) => template_digest::is_of(found, written),
-            None => true,
-        };
+        let found = get(&revisions, &name, "ControllerRevision").await?;
+        let fits =
+            |found: &ControllerRevision| written.flatten().is_none_or(|note| template_digest::is_of(found, note));
         if let Some(found) = found.filter(fits) {
             return Ok(Some(found));
         }

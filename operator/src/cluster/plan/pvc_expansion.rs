@@ -16,7 +16,7 @@ use super::size::SizePlan;
 use super::{pvcs, size_input};
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::volumes::may_be_small;
-use crate::cluster::observe::{ObservedCluster, PvcView, VolumeView};
+use crate::cluster::observe::{ObservedCluster, PvcView, VolumeView, ready_seats};
 
 /// The state of the expansion, and its next step.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -136,15 +136,11 @@ impl<'a> Expansion<'a> {
             .iter()
             .filter(|(_, volume)| !asked(volume))
             .map(|(pvc, _)| *pvc);
-        let unready = waiting.clone().find(|pvc| !self.is_ready(pvc.seat));
-        let calm =
-            self.small.iter().all(|(_, volume)| !asked(volume)) && (0..self.size.size).all(|seat| self.is_ready(seat));
+        let ready = ready_seats(&self.observed.pods);
+        let unready = waiting.clone().find(|pvc| !ready.contains(&pvc.seat));
+        let calm = self.small.iter().all(|(_, volume)| !asked(volume))
+            && (0..self.size.size).all(|seat| ready.contains(&seat));
         unready.or_else(|| waiting.next().filter(|_| calm))
-    }
-
-    fn is_ready(&self, seat: u32) -> bool {
-        let mut pods = self.observed.pods.iter();
-        pods.any(|pod| pod.seat == seat && pod.ready && !pod.terminating)
     }
 
     /// The report for the status, if some volumes are too small.

@@ -9,7 +9,7 @@ use k8s_openapi::jiff::Timestamp;
 
 use super::{Plan, restore};
 use crate::cluster::desired::{DesiredCluster, UpgradeBackup};
-use crate::cluster::observe::ObservedCluster;
+use crate::cluster::observe::{ObservedCluster, ready_seats};
 use crate::k8s::conditions::{READY, previous};
 use crate::pki::CertificateState;
 
@@ -36,15 +36,8 @@ pub(crate) fn when_settled(
     let (spec, certificates) = (&desired.spec, desired.certificates.as_ref());
     // Without TLS in the spec, nothing is renewed for pods that are still to lose it.
     let renewal = certificates.and_then(|state| {
-        if spec.paused || spec.tls.is_none() {
-            state.next(now)
-        } else {
-            Some(
-                state
-                    .next(now)
-                    .map_or(state.next_check, |next| next.min(state.next_check)),
-            )
-        }
+        let check = (!spec.paused && spec.tls.is_some()).then_some(state.next_check);
+        state.next(now).into_iter().chain(check).min()
     });
     let awaits_certificates = certificates.is_some_and(CertificateState::awaits_certificates);
     // The Secret with the root password may have been deleted.
@@ -112,11 +105,8 @@ pub(crate) fn has_long_been_unready(observed: &ObservedCluster, size: u32, now: 
 
 /// The polling interval while one of the first `size` pods is unready.
 pub(crate) fn while_unready(observed: &ObservedCluster, size: u32, now: Timestamp) -> Option<Duration> {
-    let runs = |seat: u32| {
-        let mut pods = observed.pods.iter();
-        pods.any(|pod| pod.seat == seat && pod.ready && !pod.terminating)
-    };
-    if (0..size).all(runs) {
+    let running = ready_seats(&observed.pods);
+    if (0..size).all(|seat| running.contains(&seat)) {
         return None;
     }
     let ready = previous(&observed.cluster, READY).filter(|ready| ready.status != "True");

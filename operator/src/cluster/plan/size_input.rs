@@ -11,7 +11,7 @@ use muster_api::protocol::workload::{self, APPLIED_REPLICAS, APPLIED_SIZE, Shrin
 
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::observe::birth_record::may_be_formed;
-use crate::cluster::observe::{ObservedCluster, PodView};
+use crate::cluster::observe::{ObservedCluster, PodView, ready_seats};
 use crate::cluster::precedence::Operation;
 use crate::k8s::diagnose::absence::Sign;
 use crate::k8s::{managed_fields, ownership};
@@ -102,42 +102,28 @@ pub(crate) fn size_input(
         };
         cluster.under_way(observed, published).hold(operation).is_some()
     };
+    let voters = published.members.iter().filter(|member| member.role == Role::Voter);
     SizeInput {
         size: applied.filter(is_held).unwrap_or(cluster.spec.size),
-        adopted: managed_fields::given_up(observed.cluster.metadata.managed_fields.as_deref().unwrap_or_default())
-            .is_some(),
+        adopted: managed_fields::given_up(observed.cluster.managed_fields()).is_some(),
         reverts: cluster.spec.scale_policy == StatefulSetScalePolicy::Revert,
         set,
         migrating: cluster.migrating,
         formed: may_be_formed(observed.record.as_ref(), published.cluster_id),
         members: member_seats(names, &published.members),
-        voters: voter_seats(names, &published.members),
+        voters: member_seats(names, voters),
         // An entry without a pod is stale.
         seats: seats.filter(|(seat, _)| pods.contains(seat)).collect(),
-        ready: observed
-            .pods
-            .iter()
-            .filter(|pod| pod.ready && !pod.terminating)
-            .map(|pod| pod.seat)
-            .collect(),
+        ready: ready_seats(&observed.pods),
         lost: observed.pods.iter().filter(is_lost).map(|pod| pod.seat).collect(),
         pods,
     }
 }
 
 /// The seats of the members, according to their peer URLs.
-pub(crate) fn member_seats(names: &Names, members: &[MemberStatus]) -> BTreeSet<u32> {
-    members
-        .iter()
-        .filter_map(|member| names.seat_of_peer_url(&member.peer_url))
-        .collect()
-}
-
-fn voter_seats(names: &Names, members: &[MemberStatus]) -> BTreeSet<u32> {
-    let voters = members.iter().filter(|member| member.role == Role::Voter);
-    voters
-        .filter_map(|member| names.seat_of_peer_url(&member.peer_url))
-        .collect()
+pub(crate) fn member_seats<'a>(names: &Names, members: impl IntoIterator<Item = &'a MemberStatus>) -> BTreeSet<u32> {
+    let seat = |member: &MemberStatus| names.seat_of_peer_url(&member.peer_url);
+    members.into_iter().filter_map(seat).collect()
 }
 
 /// Reads the scaling state. Values that were applied for an earlier EtcdCluster are ignored, so that the size of a new

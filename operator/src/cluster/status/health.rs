@@ -10,11 +10,12 @@ use muster_api::protocol::names::Names;
 use self::trouble::Trouble;
 use crate::cluster::desired::{DesiredCluster, version};
 use crate::cluster::observe::birth_record::damage;
-use crate::cluster::observe::{ObservedCluster, PodView};
+use crate::cluster::observe::{ObservedCluster, PodView, ready_seats};
 use crate::cluster::plan::birth_record::RecordStep;
 use crate::cluster::plan::pvc_expansion::SmallVolumes;
 use crate::cluster::plan::rollout::RolloutHold;
 use crate::cluster::plan::size::{SizePlan, SizeStep};
+use crate::cluster::plan::size_input::member_seats;
 use crate::cluster::plan::{Plan, origin, other_volumes, rollback};
 use crate::k8s::conditions::{AVAILABLE, DEGRADED, Finding, Phase, QUORUM_LOST, READY, RECONCILING, STALLED};
 use crate::k8s::diagnose::Obstacle;
@@ -464,17 +465,11 @@ impl<'a> HealthInput<'a> {
     }
 
     fn unready(&self) -> Vec<u32> {
-        let ready: BTreeSet<u32> = self
-            .pods
-            .iter()
-            .filter(|pod| pod.ready && !pod.terminating)
-            .map(|pod| pod.seat)
-            .collect();
+        let ready = ready_seats(self.pods);
         (0..self.plan.size).filter(|seat| !ready.contains(seat)).collect()
     }
 
     fn seats_of(&self, which: impl Fn(&&MemberStatus) -> bool) -> BTreeSet<u32> {
-        let seat = |member: &MemberStatus| self.names().seat_of_peer_url(&member.peer_url);
-        self.status.members.iter().filter(which).filter_map(seat).collect()
+        member_seats(self.names(), self.status.members.iter().filter(which))
     }
 }

@@ -15,18 +15,13 @@ use self::health::HealthInput;
 pub(crate) use self::report::{report, report_released, report_unreadable, report_unreleased};
 use crate::cluster::apply::Applied;
 use crate::cluster::desired::{DesiredCluster, existing};
-use crate::cluster::observe::{ObservedCluster, format_v1};
+use crate::cluster::observe::{ObservedCluster, format_v1, ready_seats};
 use crate::cluster::plan::copies;
 use crate::cluster::plan::origin::endpoints;
 use crate::cluster::spec::Invalid;
 use crate::k8s::conditions::{
-    ADDRESS_UNCOVERED, HEALING, QUOTA_EXCEEDS_VOLUME, SLOW_DISK, SUSPECT_QUANTITY, VOLUME_TERMINATING,
-};
-use crate::k8s::conditions::{
-    AGENTS_OUTDATED, AVAILABLE, CA_ROTATION, CERTIFICATES_EXPIRING, CLOCK_SKEW, DATABASE_NEARLY_FULL, DEGRADED,
-    EVEN_SIZE, Finding, IMAGE_INCOMPLETE, NOT_RESTORED, OF_BACKUPS, PAUSED, PLAIN_TEXT, Phase, QUORUM_LOST, READY,
-    RECONCILING, SEATS_SILENT, SHARED_NODE, SHARED_TRUST, SHARED_ZONE, STALLED, VERSION_ADVISORY, VERSION_MISMATCH,
-    VOLUMES_OUTDATED, VOLUMES_TOO_SMALL, previous,
+    ADDRESS_UNCOVERED, CERTIFICATES_EXPIRING, Finding, NOT_RESTORED, OF_BACKUPS, PAUSED, PLAIN_TEXT, Phase, READY,
+    RECONCILING, STALLED, TYPES, VOLUME_TERMINATING, previous,
 };
 use crate::k8s::decode::Unreadable;
 use crate::k8s::error::ReconcileError;
@@ -133,55 +128,47 @@ pub(crate) fn render_unreadable(unreadable: &Unreadable, now: &Time) -> EtcdClus
         reason: Reason::UnreadableObject,
         message: unreadable.to_string(),
     };
-    let stored = cluster.status.clone().unwrap_or_default();
     EtcdClusterStatus {
         observed_generation: cluster.metadata.generation,
         phase: Some(blocker.phase.name().to_owned()),
-        bootstrapped: stored.bootstrapped,
-        restored_from: stored.restored_from,
         reason: Some(blocker.reason.name().to_owned()),
-        conditions: conditions(cluster, blocker.findings(true), KEPT, now),
+        conditions: conditions(cluster, blocker.findings(true), kept(cluster), now),
+        ..cluster.status.as_ref().map(operators_part).unwrap_or_default()
+    }
+}
+
+/// The fields and conditions of a stored status that this controller writes, without those of the agents, backups and rollbacks.
+fn operators_part(stored: &EtcdClusterStatus) -> EtcdClusterStatus {
+    let mut conditions = stored.conditions.clone();
+    conditions.retain(|condition| !OF_BACKUPS.contains(&condition.type_.as_str()));
+    EtcdClusterStatus {
+        observed_generation: stored.observed_generation,
+        phase: stored.phase.clone(),
+        bootstrapped: stored.bootstrapped,
+        restored_from: stored.restored_from.clone(),
+        reason: stored.reason.clone(),
+        conditions,
         replicas: stored.replicas,
         ready_replicas: stored.ready_replicas,
-        selector: stored.selector,
-        endpoints: stored.endpoints,
-        version: stored.version,
-        target_version: stored.target_version,
-        when_deleted: stored.when_deleted,
-        volume_size: stored.volume_size,
-        users: stored.users,
+        selector: stored.selector.clone(),
+        endpoints: stored.endpoints.clone(),
+        version: stored.version.clone(),
+        target_version: stored.target_version.clone(),
+        when_deleted: stored.when_deleted.clone(),
+        volume_size: stored.volume_size.clone(),
+        users: stored.users.clone(),
         ..EtcdClusterStatus::default()
     }
 }
 
 /// The conditions that keep their stored value when a reconciliation waits or is stalled.
-const KEPT: &[&str] = &[
-    AVAILABLE,
-    DEGRADED,
-    QUORUM_LOST,
-    HEALING,
-    AGENTS_OUTDATED,
-    CA_ROTATION,
-    CERTIFICATES_EXPIRING,
-    CLOCK_SKEW,
-    DATABASE_NEARLY_FULL,
-    IMAGE_INCOMPLETE,
-    NOT_RESTORED,
-    PLAIN_TEXT,
-    QUOTA_EXCEEDS_VOLUME,
-    SUSPECT_QUANTITY,
-    ADDRESS_UNCOVERED,
-    EVEN_SIZE,
-    SEATS_SILENT,
-    SHARED_NODE,
-    SHARED_TRUST,
-    SHARED_ZONE,
-    SLOW_DISK,
-    VERSION_ADVISORY,
-    VERSION_MISMATCH,
-    VOLUMES_OUTDATED,
-    VOLUMES_TOO_SMALL,
-];
+fn kept(cluster: &EtcdCluster) -> Vec<Condition> {
+    let renewed = [READY, RECONCILING, STALLED, PAUSED, VOLUME_TERMINATING];
+    let kinds = TYPES
+        .iter()
+        .filter(|kind| !renewed.contains(kind) && !OF_BACKUPS.contains(kind));
+    kinds.filter_map(|kind| previous(cluster, kind).cloned()).collect()
+}
 
 /// Renders the status fields that the operator owns, and no others.
 pub(crate) fn render(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>, now: &Time) -> EtcdClusterStatus {
@@ -192,11 +179,7 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>,
         _ => observed.set.as_ref().map_or(0, replicas),
     };
     // Pods beyond the replicas are about to be deleted, and do not count even before they terminate.
-    let ready = observed
-        .pods
-        .iter()
-        .filter(|pod| pod.ready && !pod.terminating && pod.seat < wanted)
-        .count();
+    let ready = ready_seats(&observed.pods).range(..wanted).count();
     let version = existing::running_version(observed, &published).map(|version| version.to_string());
     let when_deleted = when_deleted(observed, matches!(outcome, ReconcileOutcome::Applied(..)));
     // A reconciliation that did not complete has learned nothing new about the members.
@@ -204,12 +187,12 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>,
         ReconcileOutcome::Applied(_, input) | ReconcileOutcome::Paused(input) => {
             let health = health::assess(input);
             let target = Some(input.cluster.spec.version.to_string());
-            (health.phase, health.cause, health.findings, target, &[][..])
+            (health.phase, health.cause, health.findings, target, Vec::new())
         }
         ReconcileOutcome::Waiting(blocker) | ReconcileOutcome::Stalled(blocker) => {
             let findings = blocker.findings(matches!(outcome, ReconcileOutcome::Stalled(_)));
             let target = published.target_version;
-            (blocker.phase, Some(blocker.reason), findings, target, KEPT)
+            (blocker.phase, Some(blocker.reason), findings, target, kept(cluster))
         }
     };
     let volume_size = match outcome {
@@ -348,9 +331,8 @@ fn paused(cluster: &EtcdCluster) -> Option<Finding> {
         .then(|| Finding::new(PAUSED, true, Reason::Paused, message))
 }
 
-/// The new conditions and the stored ones of the types in `kept`, sorted by type.
-fn conditions(cluster: &EtcdCluster, findings: Vec<Finding>, kept: &[&str], now: &Time) -> Vec<Condition> {
-    let kept = kept.iter().filter_map(|kind| previous(cluster, kind).cloned());
+/// The new conditions and the stored ones in `kept`, sorted by type.
+fn conditions(cluster: &EtcdCluster, findings: Vec<Finding>, kept: Vec<Condition>, now: &Time) -> Vec<Condition> {
     let found = findings.into_iter().map(|finding| finding.condition(cluster, now));
     let mut conditions: Vec<_> = found.chain(kept).collect();
     conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
@@ -384,22 +366,7 @@ impl Blocker {
 /// Whether the operator's fields in the stored status already equal `status`.
 pub(crate) fn is_current(cluster: &EtcdCluster, status: &EtcdClusterStatus) -> bool {
     let Some(stored) = &cluster.status else { return false };
-    let mut stored_conditions = stored.conditions.clone();
-    stored_conditions.retain(|condition| !OF_BACKUPS.contains(&condition.type_.as_str()));
-    stored_conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
-    stored.observed_generation == status.observed_generation
-        && stored.phase == status.phase
-        && stored.bootstrapped == status.bootstrapped
-        && stored.restored_from == status.restored_from
-        && stored.reason == status.reason
-        && stored.replicas == status.replicas
-        && stored.ready_replicas == status.ready_replicas
-        && stored.selector == status.selector
-        && stored.endpoints == status.endpoints
-        && stored.version == status.version
-        && stored.target_version == status.target_version
-        && stored.when_deleted == status.when_deleted
-        && stored.volume_size == status.volume_size
-        && stored.users == status.users
-        && stored_conditions == status.conditions
+    let mut stored = operators_part(stored);
+    stored.conditions.sort_by(|a, b| a.type_.cmp(&b.type_));
+    stored == *status
 }

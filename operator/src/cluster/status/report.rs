@@ -2,7 +2,6 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
-use kube::Resource;
 use kube::runtime::events::{Event, EventType};
 use muster_api::Reason;
 use muster_api::crd::cluster::{EtcdCluster, Retention};
@@ -11,11 +10,11 @@ use muster_api::protocol::names::OPERATOR_MANAGER;
 use serde_json::json;
 use tracing::Level;
 
-use super::{ReconcileOutcome, is_current, render, render_unreadable};
+use super::{ReconcileOutcome, is_current, operators_part, render, render_unreadable};
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::retain::RetainPlan;
 use crate::cluster::status::events;
-use crate::k8s::conditions::{OF_BACKUPS, STALLED};
+use crate::k8s::conditions::STALLED;
 use crate::k8s::decode::Unreadable;
 use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::patch::apply_status;
@@ -81,26 +80,9 @@ pub(crate) async fn report_released(context: &Context, observed: &ObservedCluste
     if !reported || observed.cluster.spec.storage.when_deleted() == Retention::Delete {
         return Ok(());
     }
-    let own = |condition: &Condition| !OF_BACKUPS.contains(&condition.type_.as_str());
     let status = EtcdClusterStatus {
         when_deleted: Some(Retention::Retain.name().to_owned()),
-        conditions: stored
-            .conditions
-            .iter()
-            .filter(|condition| own(condition))
-            .cloned()
-            .collect(),
-        last_backup: None,
-        rollback: None,
-        // The agents' fields.
-        cluster_id: None,
-        leader: None,
-        members: Vec::new(),
-        members_confirmed: None,
-        replacement: None,
-        auth: None,
-        seats: Vec::new(),
-        ..stored
+        ..operators_part(&stored)
     };
     publish(context, &observed.cluster, status).await
 }
@@ -118,10 +100,8 @@ async fn publish(context: &Context, cluster: &EtcdCluster, status: EtcdClusterSt
     if is_current(cluster, &status) {
         return Ok(());
     }
-    let patch = json!({ "apiVersion": EtcdCluster::api_version(&()), "kind": "EtcdCluster", "status": status });
-    apply_status(&context.client, cluster, OPERATOR_MANAGER, &patch)
-        .await
-        .map_err(ReconcileError::writing("update the status"))?;
+    let patch = json!({ "status": status });
+    apply_status(&context.client, cluster, OPERATOR_MANAGER, patch, "update the status").await?;
     let events = events::of_conditions(cluster, &status.conditions);
     for event in &events {
         log(&named(cluster), event, level(event, &status.conditions));

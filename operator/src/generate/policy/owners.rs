@@ -9,8 +9,9 @@ use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use super::{of, policy, validation};
-use crate::generate::operator::{USUAL, everywhere, role_ref};
+use crate::generate::operator::{USUAL, everywhere};
 use crate::generate::rights;
+use crate::k8s::rbac::role_ref;
 
 const ROLE: &str = "muster-operator-owners";
 

@@ -3,11 +3,9 @@
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use kube::api::Patch;
 use muster_api::Reason;
 use muster_api::crd::users::{SecretRecord, entry};
 use muster_api::protocol::declared_users::Password;
-use serde_json::Value;
 
 use super::ledger::Ledger;
 use super::{UserRound, Valid};
@@ -16,9 +14,7 @@ use crate::cluster::build::root_password::{self, LONGEST as LONGEST_PASSWORD};
 use crate::cluster::build::user_secret::{self, Entries};
 use crate::cluster::spec::users::UserPlan;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, Blocked};
-use crate::k8s::patch::{as_operator, merging};
 use crate::pki::Data;
 use crate::pki::settings::CertificateMaker;
 use crate::pki::users::{Renewal, UserTrust};
@@ -181,27 +177,5 @@ impl Target<'_> {
                 advice: "set another secret.name for this user",
             }),
         }
-    }
-
-    pub(in crate::cluster::apply) async fn secret(&self, name: &str) -> Result<Option<Secret>, ReconcileError> {
-        let found = self.secrets().get_opt(name).await;
-        let found = found.map_err(ReconcileError::reading("Secret"))?;
-        Ok(found.map(Lenient::into_inner))
-    }
-
-    pub(super) async fn create_secret(&self, secret: Secret) -> Result<(), ReconcileError> {
-        let failed = ReconcileError::writing(format!("create Secret {}", secret.name_any()));
-        let created = self.secrets().create(&as_operator(), &Lenient(secret)).await;
-        created.map(drop).map_err(failed)
-    }
-
-    pub(in crate::cluster::apply) async fn patch_secret(
-        &self,
-        name: &str,
-        patch: &Value,
-    ) -> Result<(), ReconcileError> {
-        let failed = ReconcileError::writing(format!("write Secret {name}"));
-        let patched = self.secrets().patch(name, &merging(), &Patch::Merge(patch)).await;
-        patched.map(drop).map_err(failed)
     }
 }

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::{
     ProjectedVolumeSource, SecretProjection, ServiceAccountTokenProjection, Volume, VolumeProjection,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use muster_api::protocol::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME};
+use muster_api::protocol::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME, TOKEN_KEY};
 
 use crate::cluster::build::{root_password, token_key};
 use crate::cluster::desired::DesiredCluster;
@@ -48,41 +48,44 @@ pub(super) fn volumes(cluster: &DesiredCluster) -> Vec<Volume> {
 
 /// The pod's certificates, token key and root password, in one projected volume, which the kubelet updates atomically.
 fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
-    let secret = |certificate: Certificate| {
-        let file = |name: &str| KeyToPath {
-            key: name.into(),
-            path: format!("{}/{name}", certificate.folder()),
-            mode: None,
-        };
-        VolumeProjection {
-            secret: Some(SecretProjection {
-                name: cluster.spec.names.certificate(certificate),
-                items: Some([key::CERTIFICATE, key::KEY, key::TRUSTED].map(file).into()),
-                optional: None,
-            }),
-            ..VolumeProjection::default()
-        }
-    };
-    let mut sources: Vec<_> = Certificate::MOUNTED.map(secret).into();
+    let names = &cluster.spec.names;
+    let mounted = Certificate::MOUNTED.map(|certificate| {
+        let in_folder = |name: &str| file(name, &format!("{}/{name}", certificate.folder()));
+        let files = [key::CERTIFICATE, key::KEY, key::TRUSTED].map(in_folder);
+        secret(names.certificate(certificate), files.into(), None)
+    });
+    let mut sources = Vec::from(mounted);
     // The old members of a migration have no key, and all members must use the same kind of token.
-    sources.extend((!cluster.migrating).then(|| token_key::projection(&cluster.spec.names)));
-    // Optional, because the Secret may be created while the pod runs.
-    let password = root_password::source(&cluster.spec);
-    sources.extend(cluster.spec.owner.is_some().then(|| VolumeProjection {
-        secret: Some(SecretProjection {
-            name: password.name,
-            items: Some(vec![KeyToPath {
-                key: password.key,
-                path: ROOT_PASSWORD.into(),
-                mode: None,
-            }]),
-            optional: Some(true),
-        }),
-        ..VolumeProjection::default()
-    }));
+    if !cluster.migrating {
+        // Optional, because a lost key must not keep etcd from starting.
+        let files = vec![file(token_key::KEY, TOKEN_KEY)];
+        sources.push(secret(names.token_key(), files, Some(true)));
+    }
+    if cluster.spec.owner.is_some() {
+        // Optional, because the Secret may be created while the pod runs.
+        let password = root_password::source(&cluster.spec);
+        let files = vec![file(&password.key, ROOT_PASSWORD)];
+        sources.push(secret(password.name, files, Some(true)));
+    }
     ProjectedVolumeSource {
         sources: Some(sources),
         default_mode: None,
+    }
+}
+
+fn secret(name: String, files: Vec<KeyToPath>, optional: Option<bool>) -> VolumeProjection {
+    let items = Some(files);
+    VolumeProjection {
+        secret: Some(SecretProjection { name, items, optional }),
+        ..VolumeProjection::default()
+    }
+}
+
+fn file(key: &str, path: &str) -> KeyToPath {
+    KeyToPath {
+        key: key.into(),
+        path: path.into(),
+        mode: None,
     }
 }
 
@@ -99,11 +102,7 @@ fn credentials() -> ProjectedVolumeSource {
     let authority = VolumeProjection {
         config_map: Some(ConfigMapProjection {
             name: "kube-root-ca.crt".into(),
-            items: Some(vec![KeyToPath {
-                key: "ca.crt".into(),
-                path: "ca.crt".into(),
-                mode: None,
-            }]),
+            items: Some(vec![file("ca.crt", "ca.crt")]),
             optional: None,
         }),
         ..VolumeProjection::default()
