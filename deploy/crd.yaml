@@ -7782,9 +7782,9 @@ spec:
                   rule: "!has(self.containerSecurityContext) || ((!has(self.containerSecurityContext.privileged) || !self.containerSecurityContext.privileged) && (!has(self.containerSecurityContext.allowPrivilegeEscalation) || !self.containerSecurityContext.allowPrivilegeEscalation))"
               recipients:
                 description: |-
-                  Public age keys (age1…) to encrypt the snapshot with. A restore requires the
-                  private key of one of them. Default: Muster does not encrypt the snapshot,
-                  although the store may.
+                  Public age keys (age1…) to encrypt the snapshot with, either all post-quantum
+                  or all classic. A restore requires the private key of one of them. Default:
+                  Muster does not encrypt the snapshot, although the store may.
                 items:
                   maxLength: 2048
                   pattern: ^age1[0-9a-z]+$
@@ -7972,6 +7972,11 @@ spec:
             self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
         - message: "spec is immutable: create a new EtcdBackup instead"
           rule: self.spec == oldSelf.spec
+        - message: "recipients cannot mix post-quantum keys (age1pq1…, the default of age-keygen 1.4) with classic ones: replace the classic keys and keep their identities, or make another classic key with age-keygen -pq=false (see docs/guides/backup.md#change-the-key)"
+          rule: >-
+            has(self.status) || !has(self.spec.recipients) || self.spec.recipients.all(key,
+            (key.startsWith('age1pq1') || key.startsWith('age1tagpq1'))) ||
+            !self.spec.recipients.exists(key, (key.startsWith('age1pq1') || key.startsWith('age1tagpq1')))
         - fieldPath: .spec.job.resources.requests
           message: >-
             spec.job.resources.requests.cpu must be a number of CPUs such as 2, "0.5" or
@@ -9114,9 +9119,9 @@ spec:
                       rule: "!has(self.containerSecurityContext) || ((!has(self.containerSecurityContext.privileged) || !self.containerSecurityContext.privileged) && (!has(self.containerSecurityContext.allowPrivilegeEscalation) || !self.containerSecurityContext.allowPrivilegeEscalation))"
                   recipients:
                     description: |-
-                      Public age keys (age1…) to encrypt the snapshot with. A restore requires the
-                      private key of one of them. Default: Muster does not encrypt the snapshot,
-                      although the store may.
+                      Public age keys (age1…) to encrypt the snapshot with, either all post-quantum
+                      or all classic. A restore requires the private key of one of them. Default:
+                      Muster does not encrypt the snapshot, although the store may.
                     items:
                       maxLength: 2048
                       pattern: ^age1[0-9a-z]+$
@@ -9284,6 +9289,14 @@ spec:
           rule: >-
             size(self.metadata.name) <= 52 &&
             self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+        - message: "recipients cannot mix post-quantum keys (age1pq1…, the default of age-keygen 1.4) with classic ones: replace the classic keys and keep their identities, or make another classic key with age-keygen -pq=false (see docs/guides/backup.md#change-the-key)"
+          rule: >-
+            has(self.status) || !has(self.spec.template.recipients) ||
+            self.spec.template.recipients.all(key, (key.startsWith('age1pq1') || key.startsWith('age1tagpq1')))
+            || !self.spec.template.recipients.exists(key, (key.startsWith('age1pq1') ||
+            key.startsWith('age1tagpq1')))
+        - message: "recipients cannot mix post-quantum keys (age1pq1…, the default of age-keygen 1.4) with classic ones: replace the classic keys and keep their identities, or make another classic key with age-keygen -pq=false (see docs/guides/backup.md#change-the-key)"
+          rule: "!has(self.status) || (has(self.spec.template.recipients) && has(oldSelf.spec.template.recipients) && self.spec.template.recipients == oldSelf.spec.template.recipients) || !has(self.spec.template.recipients) || self.spec.template.recipients.all(key, (key.startsWith('age1pq1') || key.startsWith('age1tagpq1'))) || !self.spec.template.recipients.exists(key, (key.startsWith('age1pq1') || key.startsWith('age1tagpq1')))"
         - message: "spec.schedule must have five fields: minute (0-59), hour (0-23), day of month (1-31), month (1-12) and day of week (0-6 or SUN-SAT), without seconds, year, L, W or #. For example, \"0 3 * * *\" is every day at 03:00; @hourly, @daily and \"@every 6h\" also work"
           rule: >-
             has(self.status) || self.spec.schedule.contains('TZ=') ||

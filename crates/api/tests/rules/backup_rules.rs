@@ -161,3 +161,26 @@ fn the_rules_and_the_operator_agree_on_interval_and_window() {
         }
     }
 }
+
+#[test]
+fn classic_and_post_quantum_recipients_are_refused_together_but_a_stored_mix_blocks_no_update() {
+    let with =
+        |recipients: &[&str]| json!({ "clusterName": "db", "store": { "claimName": "c" }, "recipients": recipients });
+    let schedule = |template: &Value| json!({ "schedule": "@daily", "template": template });
+    for recipients in [&[][..], &["age1pqx", "age1tag1x"], &["age1pq1x", "age1tagpq1x"]] {
+        assert_eq!(said::<EtcdBackup>("b", &with(recipients), None), [""; 0]);
+    }
+    let mixed = with(&["age1x", "age1pq1x"]);
+    is_refused::<EtcdBackup>(&mixed, None, "cannot mix");
+    is_refused::<EtcdBackupSchedule>(&schedule(&mixed), None, "cannot mix");
+
+    let stored = |spec: Value| json!({ "metadata": { "name": "b" }, "spec": spec, "status": { "message": "failed" } });
+    let update = |old: &Value, new: &Value| {
+        crate::errors::<EtcdBackupSchedule>(&stored(schedule(new)), Some(&stored(schedule(old))))
+    };
+    for old in [with(&["age1x"]), backup(json!({ "claimName": "c" }))] {
+        assert!(update(&old, &mixed).concat().contains("cannot mix"));
+    }
+    assert_eq!(update(&mixed, &mixed), [""; 0]);
+    assert_eq!(update(&mixed, &with(&["age1pq1x"])), [""; 0]);
+}

@@ -24,6 +24,8 @@ pub mod schedule;
 pub mod store;
 mod timing;
 
+pub use rules::MIXED_RECIPIENTS;
+
 /// One backup of an etcd cluster.
 #[derive(CustomResource, Debug, Clone, PartialEq, Serialize, Deserialize, KubeSchema)]
 #[kube(
@@ -45,7 +47,8 @@ mod timing;
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the EtcdBackup was created"),
     printcolumn(name = "Bytes", type_ = "integer", json_path = ".status.snapshot.size", priority = 1, description = "Size of the uncompressed snapshot in bytes"),
     validation = rules::backup_name(),
-    validation = rules::same_backup()
+    validation = rules::same_backup(),
+    validation = rules::one_kind_of_recipient("spec").when_new()
 )]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdBackupSpec {
@@ -57,9 +60,9 @@ pub struct EtcdBackupSpec {
     /// EtcdBackup does not delete the snapshot.
     pub store: BackupStore,
 
-    /// Public age keys (age1…) to encrypt the snapshot with. A restore requires the
-    /// private key of one of them. Default: Muster does not encrypt the snapshot,
-    /// although the store may.
+    /// Public age keys (age1…) to encrypt the snapshot with, either all post-quantum
+    /// or all classic. A restore requires the private key of one of them. Default:
+    /// Muster does not encrypt the snapshot, although the store may.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16), inner(length(max = 2048), regex(pattern = rules::RECIPIENT)))]
     pub recipients: Vec<String>,

@@ -34,6 +34,47 @@ const SNAPSHOT_FIELDS: [&str; 8] = [
 pub(super) const UNTIL_OF_CLUSTER: &str =
     "spec.bootstrap.restore.until requires store and latestOf, and timeline requires until";
 
+/// age refuses this mix, because the classic key would undo the protection of the other. The backup program reports it, too.
+pub const MIXED_RECIPIENTS: &str = "recipients cannot mix post-quantum keys (age1pq1…, the default of age-keygen 1.4) with classic ones: replace the classic keys and keep their identities, or make another classic key with age-keygen -pq=false (see docs/guides/backup.md#change-the-key)";
+
+/// A condition on a spec, with the message for one that breaks it.
+///
+/// A stored object that breaks it must still take other updates, and Kubernetes 1.29 has no validation ratcheting.
+/// So each check is two rules. One holds while there is no status, which is always so on creation. The other holds once
+/// there is one, and only for a value that changes.
+pub(super) struct Check {
+    pub(super) holds: String,
+    /// The expression that an update leaves the field as it was.
+    pub(super) unchanged: String,
+    pub(super) message: &'static str,
+}
+
+impl Check {
+    /// The rule for a new object.
+    pub(super) fn when_new(self) -> Rule {
+        rule(format!("has(self.status) || {}", self.holds), self.message)
+    }
+
+    /// The rule for an update.
+    pub(super) fn when_changed(self) -> Rule {
+        let expression = format!("!has(self.status) || ({}) || {}", self.unchanged, self.holds);
+        rule(expression, self.message)
+    }
+}
+
+/// The recipients of the backup spec in this field are all post-quantum or all classic.
+pub(super) fn one_kind_of_recipient(field: &str) -> Check {
+    let [path, old] = ["self", "oldSelf"].map(|object| format!("{object}.{field}"));
+    let is_post_quantum = "(key.startsWith('age1pq1') || key.startsWith('age1tagpq1'))";
+    Check {
+        holds: format!(
+            "!has({path}.recipients) || {path}.recipients.all(key, {is_post_quantum}) || !{path}.recipients.exists(key, {is_post_quantum})"
+        ),
+        unchanged: format!("has({path}.recipients) && has({old}.recipients) && {path}.recipients == {old}.recipients"),
+        message: MIXED_RECIPIENTS,
+    }
+}
+
 /// The Job has the same name.
 pub(crate) fn backup_name() -> Rule {
     name("EtcdBackup", LONGEST_JOB)

@@ -30,6 +30,8 @@ use crate::crd::window::{MaintenanceWindow, WindowError};
     printcolumn(name = "Message", type_ = "string", json_path = ".status.message", description = "Why the schedule is not taking backups, or its archiver is failing"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp", description = "Time since the schedule was created"),
     validation = rules::schedule_name(),
+    validation = rules::one_kind_of_recipient("spec.template").when_new(),
+    validation = rules::one_kind_of_recipient("spec.template").when_changed(),
     validation = timing::syntax().when_new(),
     validation = timing::syntax().when_changed(),
     validation = timing::without_zone().when_new(),

@@ -1,12 +1,6 @@
 //! The rules that the API server checks `schedule` and `timeZone` against: what a CronJob accepts.
-//!
-//! A stored schedule that breaks them must still take other updates, and Kubernetes 1.29 has no validation ratcheting.
-//! So each check is two rules. One holds while there is no status, which is always so on creation. The other holds once
-//! there is one, and only for a value that changes.
 
-use kube::core::Rule;
-
-use crate::crd::rules::rule;
+use super::rules::Check;
 
 const SPACE: &str = "[[:space:]]";
 const MINUTE: &str = "0*[0-5]?[0-9]";
@@ -26,27 +20,6 @@ const PLAIN_ZONES: &str = "UTC|UCT|GMT([-+]?0)?|CET|EET|MET|WET|EST|HST|MST|CST6
     Eire|Factory|GB|GB-Eire|Greenwich|Hongkong|Iceland|Iran|Israel|Jamaica|Japan|Kwajalein|Libya|NZ|NZ-CHAT|Navajo|PRC|\
     Poland|Portugal|ROC|ROK|Singapore|Turkey|Universal|W-SU|Zulu";
 
-/// A condition on a schedule's spec, with the message for one that breaks it.
-pub(super) struct Check {
-    holds: String,
-    /// The expression that an update leaves the field as it was.
-    unchanged: &'static str,
-    message: &'static str,
-}
-
-impl Check {
-    /// The rule for a new object.
-    pub(super) fn when_new(self) -> Rule {
-        rule(format!("has(self.status) || {}", self.holds), self.message)
-    }
-
-    /// The rule for an update.
-    pub(super) fn when_changed(self) -> Rule {
-        let expression = format!("!has(self.status) || ({}) || {}", self.unchanged, self.holds);
-        rule(expression, self.message)
-    }
-}
-
 const SAME_SCHEDULE: &str = "self.spec.schedule == oldSelf.spec.schedule";
 
 /// The syntax of a CronJob's schedule. Silent about a time zone, which [`without_zone`] explains.
@@ -61,7 +34,7 @@ pub(super) fn syntax() -> Check {
         holds: format!(
             "self.spec.schedule.contains('TZ=') || self.spec.schedule.matches('^({NAMED}|{SPACE}*{fields}{SPACE}*)$')"
         ),
-        unchanged: SAME_SCHEDULE,
+        unchanged: SAME_SCHEDULE.into(),
         message: "spec.schedule must have five fields: minute (0-59), hour (0-23), day of month (1-31), month (1-12) and day of week (0-6 or SUN-SAT), without seconds, year, L, W or #. For example, \"0 3 * * *\" is every day at 03:00; @hourly, @daily and \"@every 6h\" also work",
     }
 }
@@ -70,7 +43,7 @@ pub(super) fn syntax() -> Check {
 pub(super) fn without_zone() -> Check {
     Check {
         holds: "!self.spec.schedule.contains('TZ=')".to_owned(),
-        unchanged: SAME_SCHEDULE,
+        unchanged: SAME_SCHEDULE.into(),
         message: "spec.schedule cannot contain CRON_TZ or TZ: use spec.timeZone, for example schedule: \"0 3 * * *\" and timeZone: Europe/Vienna",
     }
 }
@@ -81,7 +54,7 @@ pub(super) fn has_a_date() -> Check {
         holds: format!(
             "(has(self.spec.suspend) && self.spec.suspend) || !self.spec.schedule.matches('^[^ ]+ +[^ ]+ +({NO_DATE}) +[*?]$')"
         ),
-        unchanged: SAME_SCHEDULE,
+        unchanged: SAME_SCHEDULE.into(),
         message: "spec.schedule never matches a date: correct the day of month (third field) or the month (fourth field), for example \"0 3 28 2 *\". For no scheduled backups, set spec.suspend to true",
     }
 }
@@ -91,7 +64,9 @@ pub(super) fn zone() -> Check {
     let name = format!("^((posix|right)/)?(({AREAS})(/[A-Z][-+_A-Za-z0-9]*){{1,2}}|{PLAIN_ZONES})$");
     Check {
         holds: format!("!has(self.spec.timeZone) || self.spec.timeZone.matches('{name}')"),
-        unchanged: "has(self.spec.timeZone) && has(oldSelf.spec.timeZone) && self.spec.timeZone == oldSelf.spec.timeZone",
+        unchanged:
+            "has(self.spec.timeZone) && has(oldSelf.spec.timeZone) && self.spec.timeZone == oldSelf.spec.timeZone"
+                .into(),
         message: "spec.timeZone must be a name from the IANA time zone database, for example Europe/Vienna, America/New_York or UTC, and not an abbreviation such as CEST or an offset",
     }
 }
