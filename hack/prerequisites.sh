@@ -25,8 +25,8 @@ NETWORK=(ip:iproute2 iptables:iptables unshare:util-linux)
 case $JOB in
 images | demo) ;;
 checks) PACKAGES+=(shellcheck:shellcheck) ;;
-quick) PACKAGES+=("${NETWORK[@]}") ;;
-unit | tests) PACKAGES+=("${NETWORK[@]}" shellcheck:shellcheck luajit:luajit) ;;
+quick) PACKAGES+=("${NETWORK[@]}" openssl:openssl) ;;
+unit | tests) PACKAGES+=("${NETWORK[@]}" shellcheck:shellcheck luajit:luajit openssl:openssl ssh-keygen:openssh-client) ;;
 release)
 	if [[ $(uname -m) == aarch64 ]]; then
 		PACKAGES+=("x86_64-linux-gnu-gcc:gcc-x86-64-linux-gnu libc6-dev-amd64-cross")

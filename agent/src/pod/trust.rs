@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_api::protocol::names::Certificate;
+use muster_http::algorithms;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, UnixTime};
@@ -138,7 +139,14 @@ fn verify(
         .iter()
         .filter(|(_, fault)| fault.is_none())
         .map(|(ca, _)| ca.clone());
-    let fault = match handshake(shown, leaf, intermediates, sound.collect(), now) {
+    let sound = Vec::from_iter(sound);
+    let verified = handshake(shown, leaf, intermediates, sound.clone(), now);
+    // A chain that verifies can still have a leaf whose key is useless in a handshake.
+    let doubtful = if verified.is_ok() { &chain[..1] } else { &chain };
+    if let Some(fault) = algorithms::find_unsupported(doubtful, &sound) {
+        return Err(unusable(Cause::Faulty(fault)));
+    }
+    let fault = match verified {
         Ok(()) => return Ok(()),
         Err(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
             let has_signed =

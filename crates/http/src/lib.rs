@@ -4,6 +4,7 @@
 //! network. So there is a bound for the number of connections and one for the life of each, and a connection that is
 //! not used gives way to a new one. The rest of the process keeps its file descriptors, and a probe gets its answer.
 
+pub mod algorithms;
 pub mod client;
 pub mod credentials;
 pub mod crypto;

@@ -120,6 +120,8 @@ pub(crate) enum VerifyError {
     Use,
     #[error("has a certificate that lacks the client auth usage or is not signed by a CA in its ca.crt")]
     Signer,
+    #[error("has a certificate that {0}")]
+    Algorithm(String),
 }
 
 /// Verifies a leaf certificate and its key. An expired certificate passes. An external certificate expires no later than
@@ -134,7 +136,8 @@ pub(super) fn leaf(
     trusted: &[TrustedCa],
     maker: Maker,
 ) -> Result<Leaf, VerifyError> {
-    let chain = pair(certificate, key).ok_or(VerifyError::Pair)?;
+    let explain = |flaw| unsupported_algorithm(certificate, trusted).map_or(flaw, VerifyError::Algorithm);
+    let chain = pair(certificate, key).ok_or_else(|| explain(VerifyError::Pair))?;
     let content = Content::read(&chain[0]).ok_or(VerifyError::Pair)?;
     let exact = content.is_for(subject)? && chain.len() == 1;
     let life = match maker {
@@ -160,9 +163,15 @@ pub(super) fn leaf(
     let signers = trusted.iter().filter(has_signed).map(|signer| signer.id.clone());
     let signers: BTreeSet<CaId> = signers.collect();
     if signers.is_empty() {
-        return Err(VerifyError::Signer);
+        return Err(explain(VerifyError::Signer));
     }
     Ok(Leaf { signers, life, exact })
+}
+
+fn unsupported_algorithm(certificate: &str, trusted: &[TrustedCa]) -> Option<String> {
+    let chain = CertificateDer::pem_slice_iter(certificate.as_bytes()).take(LONGEST_CHAIN);
+    let cas = Vec::from_iter(trusted.iter().map(|ca| ca.certificate.clone()));
+    muster_http::algorithms::find_unsupported(&Vec::from_iter(chain.flatten()), &cas)
 }
 
 /// The CAs in a certificate's chain.
@@ -350,5 +359,33 @@ fn host_or_address(name: &GeneralName) -> Option<String> {
             address.ok().map(|address| address.to_string())
         }
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_test_support::authority::OpensslPair;
+
+    use super::*;
+
+    #[test]
+    fn an_unsupported_algorithm_is_named_and_the_ca_is_not_blamed() {
+        let verify = |pair: &OpensslPair, ca: &str| {
+            let shown = &pair.leaf.certificate;
+            let maker = Maker::Other(Timestamp::now());
+            leaf(shown, &pair.leaf.key, &subject(shown).unwrap(), &authorities(ca), maker)
+        };
+        let [sound, stranger] = ["P-384"; 2].map(|curve| OpensslPair::new(curve, curve, "sha384").unwrap());
+        assert!(verify(&sound, &sound.ca).is_ok());
+        assert_eq!(verify(&sound, &stranger.ca), Err(VerifyError::Signer));
+        for (ca_curve, curve, digest, name) in [
+            ("P-256", "P-521", "sha256", "secp521r1"),
+            ("P-521", "P-256", "sha256", "secp521r1"),
+            ("P-256", "P-256", "sha512", "ecdsa-with-SHA512"),
+        ] {
+            let pair = OpensslPair::new(ca_curve, curve, digest).unwrap();
+            let said = verify(&pair, &pair.ca).unwrap_err().to_string();
+            assert!(said.contains(&format!("unsupported algorithm {name}")), "{said}");
+        }
     }
 }

@@ -355,3 +355,26 @@ fn a_path_length_above_255_is_no_fault() {
     let root = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
     assert_eq!(Pod::started(&root, &root.pem()).cause(), None);
 }
+
+#[test]
+fn an_unsupported_algorithm_is_named_and_the_ca_is_not_blamed() {
+    let signer = ca();
+    let pod = Pod::started(&signer, &signer.pem());
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap() + Duration::from_hours(1);
+    for (ca_curve, curve, digest, name) in [
+        ("P-384", "P-256", "sha256", None),
+        ("P-256", "P-521", "sha256", Some("secp521r1")),
+        ("P-521", "P-256", "sha512", Some("secp521r1")),
+        ("P-256", "P-256", "sha512", Some("ecdsa-with-SHA512")),
+    ] {
+        let pair = muster_test_support::authority::OpensslPair::new(ca_curve, curve, digest).unwrap();
+        for certificate in Certificate::MOUNTED {
+            pod.mount(certificate, &pair.leaf.certificate, &pair.ca);
+        }
+        let said = find_unusable(&Files::read(&pod.certificates, None), now).map(|unusable| unusable.to_string());
+        assert_eq!(said.is_some(), name.is_some(), "{said:?}");
+        if let Some((said, name)) = said.zip(name) {
+            assert!(said.contains(&format!("unsupported algorithm {name}")), "{said}");
+        }
+    }
+}

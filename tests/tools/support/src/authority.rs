@@ -67,3 +67,42 @@ impl TestAuthority {
         Ok(fs::write(folder.join("tls.key"), signed.key)?)
     }
 }
+
+/// A CA and a certificate for `s3.test`, which `openssl` makes because rcgen lacks some of its algorithms.
+#[derive(Debug)]
+pub struct OpensslPair {
+    /// The content of `ca.crt`.
+    pub ca: String,
+    /// The certificate that the CA has signed.
+    pub leaf: SignedCertificate,
+}
+
+impl OpensslPair {
+    /// Makes both with ECDSA keys on these curves, and signs with this digest. They are valid for 100 years.
+    ///
+    /// # Errors
+    /// `openssl` is missing, or does not know a name.
+    pub fn new(ca_curve: &str, curve: &str, digest: &str) -> Result<Self> {
+        let folder = tempfile::tempdir()?;
+        let common = format!("req -x509 -nodes -days 36500 -{digest} -newkey ec -pkeyopt ec_paramgen_curve");
+        for line in [
+            format!("{common}:{ca_curve} -subj /CN=company -keyout ca.key -out ca.crt"),
+            format!(
+                "{common}:{curve} -subj /CN=leaf -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key \
+                 -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:s3.test"
+            ),
+        ] {
+            let mut openssl = std::process::Command::new("openssl");
+            let output = openssl.args(line.split(' ')).current_dir(&folder).output()?;
+            anyhow::ensure!(output.status.success(), "{output:?}");
+        }
+        let read = |name: &str| fs::read_to_string(folder.path().join(name));
+        Ok(Self {
+            ca: read("ca.crt")?,
+            leaf: SignedCertificate {
+                certificate: read("tls.crt")?,
+                key: read("tls.key")?,
+            },
+        })
+    }
+}
