@@ -9,10 +9,13 @@ use anyhow::{Context as _, Result, anyhow};
 use clap::Args;
 use k8s_openapi::NamespaceResourceScope;
 use kube::client::UpgradeConnectionError;
-use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::config::{ExecAuthCluster, Kubeconfig};
 use kube::{Api, Client, Config, Resource};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
 
 use crate::kubectl::Kubectl;
+use crate::proxy;
 
 /// Timeout for connecting to the API server.
 const CONNECT: Duration = Duration::from_secs(10);
@@ -61,18 +64,11 @@ impl ConnectFlags {
     /// # Errors
     /// There is no kubeconfig, or it lacks the context.
     pub(crate) async fn connect(&self) -> Result<ApiAccess> {
-        let options = KubeConfigOptions {
-            context: self.context.clone(),
-            ..KubeConfigOptions::default()
+        let kubeconfig = match &self.kubeconfig {
+            Some(path) => Ok(Kubeconfig::read_from(path).map_err(|error| anyhow!("cannot use --kubeconfig: {error}"))?),
+            None => Kubeconfig::read().map_err(anyhow::Error::from),
         };
-        let config = match &self.kubeconfig {
-            Some(path) => {
-                let kubeconfig = Kubeconfig::read_from(path);
-                let kubeconfig = kubeconfig.map_err(|error| anyhow!("cannot use --kubeconfig: {error}"))?;
-                Config::from_custom_kubeconfig(kubeconfig, &options).await
-            }
-            None => Config::from_kubeconfig(&options).await,
-        };
+        let config = kubeconfig.and_then(|kubeconfig| config_of(kubeconfig, self.context.clone()));
         let named = self.context.is_some() || self.kubeconfig.is_some();
         let named = named || has_kubeconfig(env::var_os("KUBECONFIG"), env::home_dir());
         // In a pod without a kubeconfig, use the service account.
@@ -98,6 +94,44 @@ impl ConnectFlags {
             kubectl,
         })
     }
+}
+
+/// The settings of a context, or of the current one. kube's own loader cannot be kept from choosing a [`proxy`].
+fn config_of(all: Kubeconfig, context: Option<String>) -> Result<Config> {
+    let name = context.or(all.current_context).context("it has no current context")?;
+    let context = all.contexts.into_iter().find(|named| named.name == name);
+    let context = context.and_then(|named| named.context);
+    let context = context.with_context(|| format!("it has no context {name}"))?;
+    let cluster = all.clusters.into_iter().find(|named| named.name == context.cluster);
+    let cluster = cluster.and_then(|named| named.cluster);
+    let cluster = cluster.with_context(|| format!("it has no cluster {}", context.cluster))?;
+    let user = all
+        .auth_infos
+        .into_iter()
+        .find(|named| Some(&named.name) == context.user.as_ref());
+    // This reads the CAs, from the kubeconfig or from their file.
+    let loaded = ExecAuthCluster::try_from(&cluster)?;
+    let server = cluster.server.context("its cluster has no server")?;
+    let mut config = Config::new(server.parse().context("its server is not a URL")?);
+    if let Some(bundle) = &loaded.certificate_authority_data {
+        let cas = CertificateDer::pem_slice_iter(bundle).map(|ca| ca.map(|ca| ca.to_vec()));
+        config.root_cert = Some(cas.collect::<Result<_, _>>().context("its CA certificate is damaged")?);
+    }
+    let proxy = proxy::choose(&config.cluster_url, cluster.proxy_url.as_deref(), |name| {
+        env::var(name).ok()
+    });
+    config.proxy_url = proxy
+        .map(|url| url.parse())
+        .transpose()
+        .context("the proxy is not a URL")?;
+    config.default_namespace = context.namespace.unwrap_or(config.default_namespace);
+    config.accept_invalid_certs = cluster.insecure_skip_tls_verify.unwrap_or_default();
+    config.tls_server_name = cluster.tls_server_name;
+    config.auth_info = user.and_then(|named| named.auth_info).unwrap_or_default();
+    if let Some(exec) = config.auth_info.exec.as_mut().filter(|exec| exec.provide_cluster_info) {
+        exec.cluster = Some(loaded);
+    }
+    Ok(config)
 }
 
 /// Whether `$KUBECONFIG` is set or `~/.kube/config` exists. A broken kubeconfig counts too: the user intends a

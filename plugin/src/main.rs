@@ -28,6 +28,7 @@ mod output;
 mod patience;
 mod pod;
 mod postponed_compaction;
+mod proxy;
 mod release;
 mod repairs;
 mod text;

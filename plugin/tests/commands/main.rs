@@ -1,12 +1,13 @@
 //! Runs each command against a real API server and real etcd, through exec and port-forward. There are no nodes or
 //! containers: the program in tests/tools/kubelet runs pod commands as local processes. `make plugin` runs this test.
-//! The modules `interrupt`, `krew` and `usage_file` need no cluster, and run with the unit tests.
+//! The modules `interrupt`, `krew`, `proxy` and `usage_file` need no cluster, and run with the unit tests.
 
 mod bench;
 mod corrupt;
 mod interrupt;
 mod krew;
 mod objects;
+mod proxy;
 mod usage;
 mod usage_file;
 mod world;
