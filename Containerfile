@@ -30,16 +30,8 @@ RUN --mount=type=cache,id=muster-rust,target=/cache,sharing=locked \
     find /muster -name '*.rs' -exec touch {} + && \
     CARGO_TARGET_DIR=/cache/target PLATFORM=linux/$TARGETARCH /muster/images/compile.sh rust /programs $PARTS
 
-FROM --platform=$BUILDPLATFORM $GO_IMAGE AS go-programs
-COPY . /muster
-ARG TARGETARCH
-ARG PARTS
-RUN --mount=type=cache,id=muster-go,target=/cache \
-    GOCACHE=/cache/build GOMODCACHE=/cache/modules PLATFORM=linux/$TARGETARCH /muster/images/compile.sh go /programs $PARTS
-
 FROM scratch AS compiled
 COPY --from=rust-programs /programs /
-COPY --from=go-programs /programs /
 
 FROM scratch AS prebuilt
 COPY . /
@@ -47,9 +39,19 @@ COPY . /
 # The default stands here, because buildah 1.28 ignores that of an ARG when it skips unused stages.
 FROM ${PROGRAMS:-compiled} AS programs
 
+# Only the scenarios need Go, for their kubectl.
+FROM --platform=$BUILDPLATFORM $GO_IMAGE AS compiled-kubectl
+COPY . /muster
+ARG TARGETARCH
+RUN --mount=type=cache,id=muster-go,target=/cache \
+    GOCACHE=/cache/build GOMODCACHE=/cache/modules PLATFORM=linux/$TARGETARCH /muster/images/compile.sh go / e2e
+
+FROM ${PROGRAMS:-compiled-kubectl} AS kubectl
+
 # The scenarios of `make e2e CONTEXT=NAME`. This image is no part of a release.
 FROM scratch AS e2e
-COPY --from=programs /muster-e2e /kubectl /bin/
+COPY --from=programs /muster-e2e /bin/
+COPY --from=kubectl /kubectl /bin/
 ENV PATH=/bin HOME=/tmp
 USER 65532:65532
 ENTRYPOINT ["/bin/muster-e2e"]
@@ -67,13 +69,13 @@ ENV GLIBC_TUNABLES=glibc.malloc.mmap_threshold=16384:glibc.malloc.top_pad=0:glib
 USER 65532:65532
 ENTRYPOINT ["/muster-agent"]
 
-# The program that saves and restores snapshots, and age beside it, which encrypts them: two static binaries. The CAs
-# that sign the certificates of public stores are compiled in.
+# The program that saves and restores snapshots: one static binary. The CAs that sign the certificates of public stores are
+# compiled in.
 FROM scratch AS backup
 LABEL org.opencontainers.image.title="Muster backup" \
       org.opencontainers.image.description="Streams an etcd snapshot into an object store, and back" \
-      org.opencontainers.image.licenses="Apache-2.0 AND BSD-3-Clause"
-COPY --from=programs /muster-backup /age /
+      org.opencontainers.image.licenses="Apache-2.0"
+COPY --from=programs /muster-backup /
 USER 65532:65532
 ENTRYPOINT ["/muster-backup"]
 

@@ -156,10 +156,6 @@ deny: ## check the dependencies' licences, versions and advisories against deny.
 newest-etcd: ## check that the default etcd is the newest patch release (needs the network)
 	@hack/newest-etcd.sh
 
-.PHONY: audit-age
-audit-age: ## check the program age, which the backup image ships, for known vulnerabilities (needs the network)
-	go run golang.org/x/vuln/cmd/govulncheck@latest -mode=binary "$$(hack/age.sh)"
-
 ##@ Tests
 
 .PHONY: unit

@@ -9,9 +9,6 @@ updates:
         patterns: ["kube*", k8s-openapi]
       compatible:
         update-types: [minor, patch]
-  - package-ecosystem: gomod
-    directory: /images/age
-    schedule: {interval: weekly}
   - package-ecosystem: github-actions
     directories: [/, "/.github/actions/*"]
     schedule: {interval: weekly}

@@ -3,8 +3,7 @@
 
 # Succeeds if this system's own compilers make programs that run in the images.
 has_compilers() {
-	[[ $(uname -s) == Linux && $(rustc -vV 2>/dev/null) == *-linux-gnu* ]] && command -v go >/dev/null &&
-		at_least "glibc 2.36" "$(getconf GNU_LIBC_VERSION)"
+	[[ $(uname -s) == Linux && $(rustc -vV 2>/dev/null) == *-linux-gnu* ]] && at_least "glibc 2.36" "$(getconf GNU_LIBC_VERSION)"
 }
 
 compiles_on_host() {

@@ -62,21 +62,12 @@ reports_errors() {
 	[[ $status == 1 && -n $output ]] || die "with RUST_BACKTRACE=1, an error ends ${1##*/} with status $status and the message '$output'"
 }
 
+# Only the image with the scenarios has a Go program.
 compile_go() {
-	local part age
-	[[ -z ${PLATFORM:-} || ${PLATFORM#*/} == "$(go env GOHOSTARCH)" ]] || export GOARCH=${PLATFORM#*/}
-	for part in "${parts[@]}"; do
-		case $part in
-		backup)
-			age=$(hack/age.sh)
-			install -m 755 "$age" "$folder/"
-			;;
-		e2e)
-			CGO_ENABLED=0 go build -C tests/testbed/build/kube "${GO_FLAGS[@]}" -ldflags="-s -w" -o "$folder/kubectl" k8s.io/kubernetes/cmd/kubectl
-			chmod 755 "$folder/kubectl"
-			;;
-		esac
-	done
+	[[ " ${parts[*]} " == *" e2e "* ]] || return 0
+	[[ -z ${PLATFORM:-} ]] || export GOARCH=${PLATFORM#*/}
+	CGO_ENABLED=0 go build -C tests/testbed/build/kube "${GO_FLAGS[@]}" -ldflags="-s -w" -o "$folder/kubectl" k8s.io/kubernetes/cmd/kubectl
+	chmod 755 "$folder/kubectl"
 }
 
 mkdir -p "$folder"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes a CycloneDX SBOM for each image and for the plugin: agent.cdx.json, operator.cdx.json, backup.cdx.json and plugin.cdx.json.
-# The programs are static, so an SBOM lists their crates, and for the backup image also the Go modules of age.
+# The programs are static, so an SBOM lists their crates.
 #
 # OUT  the folder   default: out/images
 set -euo pipefail
@@ -20,14 +20,9 @@ mkdir -p "$out"
 trap 'git ls-files "*Cargo.toml" | sed "s/Cargo.toml\$/sbom.json/" | xargs rm -f' EXIT
 cargo cyclonedx --quiet --format json --spec-version 1.5 --no-build-deps --target "$(rustc -vV | sed -n 's/^host: //p')" \
 	--override-filename sbom
-age=$(go version -m "$(hack/age.sh)" | jq --raw-input 'split("\t") | select(.[1] == "mod" or .[1] == "dep")
-	| {type: "library", name: .[2], version: .[3], purl: "pkg:golang/\(.[2])@\(.[3])"}' | jq --slurp .)
 for part in agent operator backup plugin; do
-	more='[]'
-	[[ $part != backup ]] || more=$age
 	# The references of the workspace's own crates have the path of this work tree.
-	jq --argjson more "$more" --arg root "file://$ROOT" \
-		'.components += $more | walk(if type == "string" then split($root) | join("file:///muster") else . end)' \
+	jq --arg root "file://$ROOT" 'walk(if type == "string" then split($root) | join("file:///muster") else . end)' \
 		"$part/sbom.json" >"$out/$part.cdx.json"
 	echo "$out/$part.cdx.json"
 done

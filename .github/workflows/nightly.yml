@@ -75,8 +75,6 @@ jobs:
           # Only the unoptimized operator has enough work to lose its Lease with too small a CPU request.
           - name: a busy node
             command: PROFILE=dev make e2e SCENARIO=busy-node
-          - name: vulnerabilities of age
-            command: make audit-age
           - name: yesterday's release beside this one
             command: make skew BASE="$(git rev-list --max-count=1 --before=yesterday HEAD)"
           - name: upgrade from the released commits

@@ -8,6 +8,7 @@ use clap::{Args, Parser, Subcommand};
 use k8s_openapi::jiff::Timestamp;
 use muster_api::catalog::Lineage;
 use muster_api::crd::backup::continuous::{INTERVALS, WINDOWS};
+use muster_api::protocol::names::search_domain;
 use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::version::Version;
 use muster_api::values::{duration, time};
@@ -46,7 +47,7 @@ pub(crate) enum BackupCommand {
     Restore(Box<RestoreArguments>),
     /// Print what --latest-of and --until select: the key of a snapshot, or REVISION@TIMELINE
     Resolve(ResolveArguments),
-    /// Copy muster-backup and age to a directory, so that `save --verify` can run in the etcd image
+    /// Copy muster-backup to a directory, so that `save --verify` can run in the etcd image
     Install {
         /// Destination directory, which must exist
         #[arg(value_name = "DIR")]
@@ -141,7 +142,7 @@ pub(crate) struct SaveArguments {
     #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) cluster: String,
     /// Client URLs of all members; unreachable members are skipped
-    #[arg(long, value_name = "URL,URL,…", value_delimiter = ',', required = true)]
+    #[arg(long, value_name = "URL,URL,…", value_parser = pod_url, value_delimiter = ',', required = true)]
     pub(crate) endpoints: Vec<Url>,
     #[command(flatten)]
     pub(crate) certificates: CertificateArguments,
@@ -183,7 +184,7 @@ pub(crate) struct ArchiveArguments {
     #[arg(long, value_name = "NAMESPACE/NAME", value_parser = cluster)]
     pub(crate) cluster: String,
     /// Client URLs of all members; unreachable members are skipped
-    #[arg(long, value_name = "URL,URL,…", value_delimiter = ',', required = true)]
+    #[arg(long, value_name = "URL,URL,…", value_parser = pod_url, value_delimiter = ',', required = true)]
     pub(crate) endpoints: Vec<Url>,
     #[command(flatten)]
     pub(crate) certificates: CertificateArguments,
@@ -292,7 +293,7 @@ pub(crate) struct RestoreArguments {
     #[command(flatten)]
     pub(crate) pinned: PinArguments,
     /// Keep the users, roles and authentication setting of the running cluster with these client URLs
-    #[arg(long, value_name = "URL,URL,…", value_delimiter = ',')]
+    #[arg(long, value_name = "URL,URL,…", value_parser = pod_url, value_delimiter = ',')]
     pub(crate) users_from: Vec<Url>,
     /// Directory for the unencrypted base snapshot and revisions of --latest-of and --users-from [default: $TMPDIR or /tmp]
     #[arg(long, value_name = "DIR")]
@@ -304,13 +305,13 @@ pub(crate) struct RestoreArguments {
     #[arg(long, requires = "latest_of", requires = "unless_voter")]
     pub(crate) list_only: bool,
     /// Upload URL of the first member's agent, for example `http://db-0.db-peer.NAMESPACE.svc:2386/snapshot`
-    #[arg(long, value_name = "URL")]
+    #[arg(long, value_name = "URL", value_parser = pod_url)]
     pub(crate) to: Url,
     /// File with the root password, which that agent demands if the cluster has one and no TLS
     #[arg(long, value_name = "FILE", env = "MUSTER_PASSWORD_FILE")]
     pub(crate) password_file: Option<PathBuf>,
     /// Exit with 0 and restore nothing if the agent with this status URL reports that it is a voter
-    #[arg(long, value_name = "URL")]
+    #[arg(long, value_name = "URL", value_parser = pod_url)]
     pub(crate) unless_voter: Option<Url>,
     /// etcd version of the new cluster; a snapshot from a newer minor version is rejected
     #[arg(long, value_name = "VERSION")]
@@ -374,6 +375,22 @@ pub(crate) enum ListOutput {
     Json,
 }
 
+fn pod_url(text: &str) -> Result<Url, url::ParseError> {
+    with_cluster_domain(text, &std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default())
+}
+
+/// Completes a host that ends in `NAMESPACE.svc` with the cluster domain. The resolver would first append `NAMESPACE.svc.DOMAIN`, and
+/// gives up if the result is longer than DNS allows.
+fn with_cluster_domain(text: &str, resolv_conf: &str) -> Result<Url, url::ParseError> {
+    let mut url = Url::parse(text)?;
+    let host = url.host_str().unwrap_or_default();
+    let namespace = host.strip_suffix(".svc").and_then(|rest| rest.rsplit('.').next());
+    if let Some(domain) = namespace.and_then(|namespace| search_domain(resolv_conf, namespace)) {
+        url.set_host(Some(&format!("{host}.{domain}.")))?;
+    }
+    Ok(url)
+}
+
 fn store_url(text: &str) -> Result<Url, String> {
     let explain =
         |error| format!("{error}; expected a URL such as s3://BUCKET/PREFIX, or file:///PATH for a directory");
@@ -424,6 +441,19 @@ mod tests {
     fn a_path_as_the_store_is_refused_with_the_form_for_a_directory() {
         let error = parse("muster-backup list --store /backups").unwrap_err();
         assert!(error.to_string().contains("file:///PATH"), "{error}");
+    }
+
+    #[test]
+    fn only_a_host_in_the_own_namespace_gets_the_cluster_domain() {
+        let resolv_conf = "search prod.svc.my.domain svc.my.domain my.domain\n";
+        let completed = |text| with_cluster_domain(text, resolv_conf).unwrap().to_string();
+        assert_eq!(
+            completed("https://db-0.db-peer.prod.svc:2386/snapshot"),
+            "https://db-0.db-peer.prod.svc.my.domain.:2386/snapshot"
+        );
+        for url in ["http://db.test.svc:2379/", "http://db.prod:2379/", "http://[::1]:2379/"] {
+            assert_eq!(completed(url), url);
+        }
     }
 
     #[test]

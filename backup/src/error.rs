@@ -14,15 +14,15 @@ pub(crate) struct BackupError {
     pub(crate) rejected: bool,
     /// The object is in an offline tier of the store.
     pub(crate) offline: bool,
-    /// What the program lacks, if the stored data may be intact.
-    pub(crate) lacks: Option<Lack>,
+    /// What is missing, if the stored data may be intact.
+    pub(crate) missing: Option<Prerequisite>,
     /// The keys of the snapshots that were found to be unusable.
     pub(crate) unusable: Vec<String>,
 }
 
 /// Something besides the stored data that a restore needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Lack {
+pub(crate) enum Prerequisite {
     /// The right age identity, which other snapshots need too.
     Identity,
     /// A scratch directory with space, which a snapshot does not need.
@@ -42,7 +42,7 @@ impl BackupError {
             message: message.into(),
             rejected: false,
             offline: false,
-            lacks: None,
+            missing: None,
             unusable: Vec::new(),
         }
     }
@@ -68,9 +68,9 @@ impl BackupError {
             Reason::BackupUnreadable,
             Reason::TargetUnreachable,
         ];
-        match self.lacks {
-            Some(Lack::Identity) => false,
-            Some(Lack::Scratch) => true,
+        match self.missing {
+            Some(Prerequisite::Identity) => false,
+            Some(Prerequisite::Scratch) => true,
             None => of_content.contains(&self.reason),
         }
     }

@@ -34,10 +34,10 @@ pub(super) async fn serve(ctx: &Context, mut lookups: mpsc::Receiver<Lookup>) ->
 async fn revision_at(ctx: &Context, timeline: &str, time: Timestamp) -> Result<RevisionAt, BackupError> {
     let (store, cluster) = (upload::open(ctx)?, &ctx.arguments.cluster);
     let mut search = store.history(cluster).await?.search_time(timeline, time)?;
-    let keys = Keys::read(ctx.arguments.store.settings.as_deref());
+    let keys = Keys::new(ctx.arguments.store.settings.as_deref());
     loop {
         let stored = store.segment(cluster, &search.next()?).await?;
-        let Ok(decrypted) = stored.decrypt(&keys).await else {
+        let Ok(decrypted) = stored.decrypt(&keys) else {
             let revision = search.at_least();
             return Ok(RevisionAt { revision, exact: false });
         };

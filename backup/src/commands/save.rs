@@ -17,9 +17,12 @@ use crate::cli::{Keep, SaveArguments};
 use crate::error::BackupError;
 use crate::etcd::verify::Trial;
 use crate::etcd::{self, LiveMember, Received, SourceChoice};
-use crate::formats::age::{Inlet, Passage};
+use crate::formats::age;
 use crate::interrupt::unless;
 use crate::store::SnapshotStore;
+
+/// Bytes between the encryption and the upload.
+const BUFFER: usize = 128 << 10;
 
 /// Runs the command.
 ///
@@ -188,14 +191,15 @@ async fn transfer(
     shutdown: &CancellationToken,
 ) -> Result<(Received, u64, bool), BackupError> {
     let encrypted = !arguments.recipients.is_empty();
-    let passage = Passage::encrypt(&arguments.recipients)?;
     let mut upload = store.upload(key, encrypted, arguments.verify.is_some()).await?;
-    let fill = async |inlet: &mut Inlet| {
-        let packed = ZstdEncoder::with_quality(inlet, Level::Fastest);
+    let (writer, reader) = tokio::io::duplex(BUFFER);
+    let fill = async {
+        let encrypted = age::encrypt(&arguments.recipients, writer).await?;
+        let packed = ZstdEncoder::with_quality(encrypted, Level::Fastest);
         let copy = |part: &[u8]| trial.as_mut().map_or(Ok(()), |trial| trial.add(part));
         etcd::receive(source, packed, copy, patience).await
     };
-    let moved = unless(shutdown, passage.run(fill, async |outlet| upload.send(outlet).await)).await;
+    let moved = unless(shutdown, futures::future::try_join(fill, upload.send(reader))).await;
     let good = match (moved, trial) {
         (Ok((received, ())), Some(trial)) => unless(shutdown, trial.run(source, patience))
             .await

@@ -1,6 +1,7 @@
 //! The HTTP clients of a bucket. `object_store` cannot trust CAs that are compiled in, so its client options are applied here.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use object_store::client::{HttpClient, HttpConnector};
@@ -11,6 +12,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
 use super::settings::{AUTHORITIES, Setting, StoreSettings};
+use super::verifier::StoreVerifier;
 use super::{endpoint, proxy};
 use crate::error::BackupError;
 
@@ -59,7 +61,8 @@ impl StoreConnector {
         // Otherwise a store could redirect a snapshot to plain HTTP.
         let https_only = !is_allowed.unwrap_or_else(|| emulator == Some(true) || endpoint::is_plain(settings));
         let mut tls = muster_http::crypto::client()
-            .with_root_certificates(roots(settings, folder)?)
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(verifier(settings, folder)?))
             .with_no_client_auth();
         let plain = |tls| {
             reqwest::Client::builder()
@@ -131,12 +134,13 @@ fn apply(client: ClientBuilder, key: ClientConfigKey, setting: &Setting) -> Resu
     })
 }
 
-/// The public CAs, which are compiled in because the image has none, and those of the settings.
-fn roots(settings: &mut StoreSettings, folder: Option<&Path>) -> Result<RootCertStore, BackupError> {
+/// Trusts the public CAs, which are compiled in because the image has none, and those of the settings.
+fn verifier(settings: &mut StoreSettings, folder: Option<&Path>) -> Result<StoreVerifier, BackupError> {
     let mut roots = RootCertStore::empty();
     if settings.take_flag("disable_system_certificates")? != Some(true) {
         roots.roots = webpki_roots::TLS_SERVER_ROOTS.to_vec();
     }
+    let mut own = Vec::new();
     let mut trust = |name: &str, text: std::io::Result<Vec<u8>>| {
         let unreadable = |error: &dyn std::fmt::Display| {
             BackupError::setting(format!("cannot read the CA certificates in {name}: {error}"))
@@ -145,7 +149,8 @@ fn roots(settings: &mut StoreSettings, folder: Option<&Path>) -> Result<RootCert
         let mut found = false;
         for authority in CertificateDer::pem_slice_iter(&text) {
             let authority = authority.map_err(|error| unreadable(&error))?;
-            roots.add(authority).map_err(|error| unreadable(&error))?;
+            roots.add(authority.clone()).map_err(|error| unreadable(&error))?;
+            own.push(authority);
             found = true;
         }
         Ok::<_, BackupError>(found)
@@ -161,5 +166,6 @@ fn roots(settings: &mut StoreSettings, folder: Option<&Path>) -> Result<RootCert
     {
         return Err(setting.invalid("must contain a PEM certificate"));
     }
-    Ok(roots)
+    let provider = muster_http::crypto::provider();
+    Ok(StoreVerifier { roots, own, provider })
 }

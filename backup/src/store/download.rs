@@ -1,5 +1,6 @@
 //! Downloads a snapshot, and decrypts, decompresses and verifies it as it streams.
 
+use std::io;
 use std::path::Path;
 
 use async_compression::tokio::bufread::ZstdDecoder;
@@ -8,10 +9,11 @@ use hyper::body::Bytes;
 use muster_api::Reason;
 use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_bolt::sha256::Sha256;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::io::{AsyncRead, AsyncReadExt as _, BufReader};
+use tokio_util::io::StreamReader;
 
 use crate::error::BackupError;
-use crate::formats::age::{Inlet, Passage};
+use crate::formats::age::Keys;
 use crate::store::{SnapshotStore, refusal};
 
 /// The size of a part, in bytes.
@@ -28,17 +30,19 @@ pub(crate) async fn pass_on(
     snapshot: &SavedSnapshot,
     mut sink: impl AsyncFnMut(Bytes) -> Result<(), BackupError>,
 ) -> Result<(), BackupError> {
-    let data = store.data(snapshot).await?;
-    let fill = async |inlet: &mut Inlet| {
-        let mut parts = data.into_stream();
-        while let Some(part) = parts.try_next().await.map_err(refusal("cannot read the snapshot"))? {
-            let passed = inlet.write_all(&part).await;
-            passed.map_err(|_| damaged(snapshot, "it has trailing data"))?;
-        }
-        Ok(())
+    let parts = store.data(snapshot).await?.into_stream();
+    let stored = StreamReader::new(
+        parts
+            .map_err(refusal("cannot read the snapshot"))
+            .map_err(io::Error::other),
+    );
+    let last = if snapshot.encrypted {
+        let keys = Keys::new(settings);
+        let packed = keys.decrypt_stream(stored, |error| unreadable(snapshot, error)).await?;
+        unpack(packed, snapshot, &mut sink).await?
+    } else {
+        unpack(stored, snapshot, &mut sink).await?
     };
-    let drain = async |outlet| unpack(outlet, snapshot, &mut sink).await;
-    let ((), last) = Passage::decrypt(snapshot.encrypted, settings)?.run(fill, drain).await?;
     sink(last).await
 }
 
@@ -48,14 +52,14 @@ async fn unpack(
     snapshot: &SavedSnapshot,
     sink: &mut impl AsyncFnMut(Bytes) -> Result<(), BackupError>,
 ) -> Result<Bytes, BackupError> {
-    let mut data = ZstdDecoder::new(BufReader::new(packed));
+    let mut data = ZstdDecoder::new(BufReader::with_capacity(PART, packed));
     let mut hash = Sha256::default();
     let mut left = snapshot.size;
     let mut held = Bytes::new();
     loop {
         let mut part = Vec::with_capacity(PART);
         let read = data.read_buf(&mut part).await;
-        if read.map_err(|error| damaged(snapshot, &error.to_string()))? == 0 {
+        if read.map_err(|error| unreadable(snapshot, error))? == 0 {
             break;
         }
         left = left
@@ -75,6 +79,13 @@ async fn unpack(
     } else {
         Err(damaged(snapshot, "its checksum does not match its metadata"))
     }
+}
+
+/// The store's own failure, if that has ended the stream, and otherwise damage.
+fn unreadable(snapshot: &SavedSnapshot, error: io::Error) -> BackupError {
+    error
+        .downcast()
+        .unwrap_or_else(|error| damaged(snapshot, &error.to_string()))
 }
 
 fn damaged(snapshot: &SavedSnapshot, why: &str) -> BackupError {

@@ -29,6 +29,7 @@ mod settings;
 mod tests;
 mod unread;
 mod upload;
+mod verifier;
 mod volume;
 
 use std::path::PathBuf;

@@ -44,7 +44,7 @@ impl SnapshotStore {
     ) -> SegmentReader<'a> {
         SegmentReader {
             store: self,
-            keys: Rc::new(Keys::read(settings)),
+            keys: Rc::new(Keys::new(settings)),
             cluster,
             names: names.into(),
             loading: FuturesOrdered::new(),
@@ -71,7 +71,7 @@ impl SegmentReader<'_> {
                 break;
             }
             let (store, keys, cluster) = (self.store, Rc::clone(&self.keys), self.cluster);
-            let load = async move { store.segment(cluster, &name).await?.decrypt(&keys).await };
+            let load = async move { store.segment(cluster, &name).await?.decrypt(&keys) };
             self.loading.push_back(load.boxed_local());
         }
         let Some((packed, name)) = self.loading.next().await.zip(self.names.pop_front()) else {

@@ -16,7 +16,7 @@ const FULL: [&str; 4] = ["507 ", "StorageFull", "QuotaExceeded", "InsufficientCa
 const OFFLINE: [&str; 3] = ["InvalidObjectState", "BlobArchived", "BlobBeingRehydrated"];
 
 /// Texts in the errors of a store or a library, each with advice. The first match wins.
-const HINTS: [(&str, &str); 12] = [
+const HINTS: [(&str, &str); 21] = [
     ("redirect without LOCATION", REGION),
     ("AuthorizationHeaderMalformed", REGION),
     ("IllegalLocationConstraint", REGION),
@@ -48,12 +48,35 @@ const HINTS: [(&str, &str); 12] = [
         "InvalidContentType",
         "the address does not speak TLS: start the endpoint with http:// if that is intended",
     ),
+    ("UnknownIssuer", UNKNOWN_CA),
+    ("CaUsedAsEndEntity", UNKNOWN_CA),
+    ("BadSignature", UNKNOWN_CA),
     (
-        "UnknownIssuer",
-        "put the CA certificate of the store or the proxy into the Secret as ca.crt",
+        "not valid for name",
+        "the certificate is for another name: use that one in the endpoint, or add this one to the certificate's subjectAltName",
+    ),
+    (
+        "certificate expired",
+        "renew the certificate of the store or the proxy, and update the Secret's ca.crt if it is in there",
+    ),
+    (
+        "not valid yet",
+        "check the clocks of this node and of the certificate's issuer",
+    ),
+    ("UnsupportedSignatureAlgorithm", ALGORITHM),
+    ("HandshakeFailure", ALGORITHM),
+    (
+        "UnsupportedCertVersion",
+        "the certificate has no extensions: issue it again with a subjectAltName",
+    ),
+    (
+        "invalid peer certificate",
+        "issue the certificate of the store or the proxy again, for use by a server",
     ),
     ("407 Proxy", "put the user and password into the proxy's URL"),
 ];
+const UNKNOWN_CA: &str = "the CA is unknown: put the CA certificate of the store or the proxy, or its self-signed certificate, into the Secret as ca.crt";
+const ALGORITHM: &str = "the server uses an unsupported algorithm, such as P-521, ECDSA with SHA-512, or SHA-1: give it and its CAs RSA, P-256 or P-384 keys, and sign with SHA-256";
 const REGION: &str = "set AWS_REGION to the bucket's region";
 /// S3's error code for data that does not match its checksum.
 const DAMAGED: &str = "BadDigest";

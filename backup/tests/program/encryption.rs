@@ -8,11 +8,6 @@ use crate::etcd::{End, Member, member, snapshot};
 use crate::save::save;
 use crate::world::{CLUSTER, World, age};
 
-/// A world in which the program finds age.
-pub(crate) fn command_path() -> String {
-    format!("{}:{}", age().display(), std::env::var("PATH").unwrap())
-}
-
 /// A new pair: the secret key's file as text, and the public key.
 pub(crate) fn key() -> (String, String) {
     let output = Command::new(age().join("age-keygen")).output().unwrap();
@@ -28,7 +23,7 @@ pub(crate) fn key() -> (String, String) {
 #[tokio::test]
 #[ignore = "make long-tests: needs age, which Go builds"]
 async fn only_the_right_key_opens_an_encrypted_snapshot() {
-    let world = World::with_path(command_path());
+    let world = World::new();
     let data = snapshot(100);
     let url = member(data.clone()).start().await;
     let ((secret, public), (other, _)) = (key(), key());
@@ -54,14 +49,17 @@ async fn only_the_right_key_opens_an_encrypted_snapshot() {
 #[tokio::test]
 #[ignore = "make long-tests: needs age, which Go builds"]
 async fn a_key_that_is_none_and_a_stream_that_breaks_off_leave_nothing() {
-    let world = World::with_path(command_path());
+    let world = World::new();
     let data = snapshot(100);
     let url = member(data.clone()).start().await;
     let failure = world
         .failure(&[&save(&url)[..], &["--recipient", "age1nobody"]].concat())
         .await;
     assert_eq!(failure.reason, Reason::InvalidBackup.name());
-    assert!(failure.message.contains("malformed recipient"), "{failure:?}");
+    assert!(
+        failure.message.contains("Invalid recipient 'age1nobody'"),
+        "{failure:?}"
+    );
     let url = Member {
         end: End::Early(data.len() - 1),
         ..member(data)

@@ -1,7 +1,7 @@
 //! A failed restore offers the key of an earlier snapshot exactly where that helps.
 
 use crate::disasters::save;
-use crate::encryption::{command_path, key};
+use crate::encryption::key;
 use crate::etcd::{member, snapshot};
 use crate::world::{CLUSTER, World};
 
@@ -39,7 +39,7 @@ async fn the_offered_keys_lead_past_damaged_snapshots_to_the_last_sound_one() {
 #[tokio::test]
 #[ignore = "make long-tests: needs age, which Go builds"]
 async fn an_encrypted_snapshot_gets_a_fallback_for_damage_but_not_for_its_identity() {
-    let world = World::with_path(command_path());
+    let world = World::new();
     let ((secret, public), (other, _)) = (key(), key());
     let url = member(snapshot(100)).start().await;
     let older = world.save(&url, &["--recipient", &public]).await;

@@ -41,6 +41,8 @@ mod save;
 #[cfg(test)]
 mod seat;
 #[cfg(test)]
+mod store_certificates;
+#[cfg(test)]
 mod timelines;
 #[cfg(test)]
 mod volumes;

@@ -113,7 +113,7 @@ test_release() {
 	same "the number of checksums" "$(($(find "$RELEASE" -type f | wc -l) - 2))" "$(wc -l <"$RELEASE/SHA256SUMS")"
 	if grep -l registry.invalid "$RELEASE"/*.yaml; then die "these manifests name a placeholder image"; fi
 	for part in agent operator backup; do check_image "$part"; done
-	grep -qF pkg:golang/filippo.io/age@ "$RELEASE/backup.cdx.json" || die "the SBOM of backup lacks age"
+	grep -qF pkg:cargo/age@ "$RELEASE/backup.cdx.json" || die "the SBOM of backup lacks age"
 	grep -qF https://example.com/muster/kubectl-muster-linux-arm64.tar.gz "$RELEASE/muster.yaml" || die "the krew manifest lacks arm64"
 
 	stage "install.yaml takes over the cluster that was left without an operator"

@@ -105,7 +105,7 @@ func (plan *archivePlan) outage(address string, size int) error {
 	}
 	a.kill()
 	plan.print("values of %d bytes: the archiver has %.0f MiB, %.0f MiB with the store down and %d MiB buffered, and at most %.0f MiB "+
-		"with age until it has caught up %s", size, working, down, buffered>>20, a.peakMiB,
+		"until it has caught up %s", size, working, down, buffered>>20, a.peakMiB,
 		against(fmt.Sprintf("at most %d MiB", mostArchiverMiB), a.peakMiB <= mostArchiverMiB))
 	return nil
 }

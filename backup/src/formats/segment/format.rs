@@ -15,11 +15,11 @@ use hyper::body::{Buf as _, Bytes};
 use muster_api::Reason;
 use muster_api::values::time;
 use muster_bolt::sha256::Sha256;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufWriter};
+use tokio::io::{AsyncWriteExt as _, BufWriter};
 
 use super::{FORMAT, MAX_BYTES, RevisionDigest, Segment, SegmentName, TimelineId, body};
 use crate::error::BackupError;
-use crate::formats::age::{Inlet, Keys, Outlet, Passage};
+use crate::formats::age::{self, Keys};
 
 const MAGIC: &[u8] = b"MUSTERSG";
 const CHECKSUM_BYTES: usize = 32;
@@ -76,7 +76,7 @@ impl Segment {
     /// Compresses and encrypts. Beside the segment itself, only the result takes memory.
     ///
     /// # Errors
-    /// The segment breaks a rule of its type, or `age` fails.
+    /// The segment breaks a rule of its type, or a recipient is invalid.
     pub(crate) async fn encode(
         &self,
         timeline: &TimelineId,
@@ -96,14 +96,12 @@ impl Segment {
         let mut data = Vec::with_capacity(header.bytes + BUFFER);
         let header = header.to_bytes(&name);
         data.extend(&header);
-        let fill = async |inlet: &mut Inlet| {
-            let mut packed = BufWriter::with_capacity(BUFFER, ZstdEncoder::with_quality(inlet, Level::Precise(1)));
-            packed.write_all(&header).await.map_err(|error| failed(&error))?;
-            body::write(self, &mut packed).await.map_err(|error| failed(&error))?;
-            packed.shutdown().await.map_err(|error| failed(&error))
-        };
-        let drain = async |mut outlet: Outlet| outlet.read_to_end(&mut data).await.map_err(|error| failed(&error));
-        Passage::encrypt(recipients)?.run(fill, drain).await?;
+        let encrypted = age::encrypt(recipients, &mut data).await?;
+        let mut packed = BufWriter::with_capacity(BUFFER, ZstdEncoder::with_quality(encrypted, Level::Precise(1)));
+        packed.write_all(&header).await.map_err(|error| failed(&error))?;
+        body::write(self, &mut packed).await.map_err(|error| failed(&error))?;
+        packed.shutdown().await.map_err(|error| failed(&error))?;
+        drop(packed);
         Ok(EncodedSegment::seal(name, data))
     }
 
@@ -159,16 +157,15 @@ impl EncodedSegment {
     ///
     /// # Errors
     /// The segment is corrupt or of a newer format, or the identity is missing or wrong.
-    pub(crate) async fn decrypt(self, keys: &Keys<'_>) -> Result<PackedSegment, BackupError> {
+    pub(crate) fn decrypt(self, keys: &Keys<'_>) -> Result<PackedSegment, BackupError> {
         let (name, (header, mut payload)) = (self.name, self.check()?);
         if header.encrypted {
             let explain = |error: BackupError| match error.reason {
-                // The keys or the program are missing.
+                // The keys are missing.
                 Reason::InvalidBackup => error,
-                _ => error.reworded(|cause| format!("cannot decrypt segment {name}: {cause}")),
+                _ => error.reworded(|cause| format!("cannot read segment {name}: {cause}")),
             };
-            let plain = keys.decrypt(&payload, |error| name.corrupt(error)).await;
-            payload = plain.map_err(explain)?.into();
+            payload = keys.decrypt(&payload).map_err(explain)?.into();
         }
         Ok(PackedSegment { name, header, payload })
     }

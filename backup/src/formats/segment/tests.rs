@@ -45,7 +45,7 @@ async fn encode(segment: &Segment) -> EncodedSegment {
 }
 
 async fn decode(encoded: EncodedSegment) -> Result<Segment, BackupError> {
-    encoded.decrypt(&Keys::read(None)).await?.unpack()
+    encoded.decrypt(&Keys::new(None))?.unpack()
 }
 
 /// The header and the payload.

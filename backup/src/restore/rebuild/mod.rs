@@ -108,7 +108,7 @@ impl Rebuild<'_> {
     /// Refuses a base that is too new, or encrypted while there is no identity.
     fn can_read(&self, base: &SavedSnapshot) -> Result<(), BackupError> {
         if base.encrypted {
-            age::identity(self.settings)?;
+            age::identity_file(self.settings)?;
         }
         ChosenSnapshot::from(base.clone()).is_readable_for(self.etcd_version)
     }

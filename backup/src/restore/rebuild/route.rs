@@ -287,7 +287,7 @@ impl<'a> Route<'a> {
     pub(super) async fn read(&mut self, name: SegmentName) -> Result<Option<Segment>, BackupError> {
         let read = async {
             let stored = self.store.segment(self.cluster, &name).await?;
-            stored.decrypt(&Keys::read(self.settings)).await?.unpack()
+            stored.decrypt(&Keys::new(self.settings))?.unpack()
         };
         match read.await {
             Err(error) if error.reason == Reason::ArchiveCorrupt => {

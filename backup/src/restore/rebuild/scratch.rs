@@ -7,7 +7,7 @@ use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-use crate::error::{BackupError, Lack};
+use crate::error::{BackupError, Prerequisite};
 
 /// Bytes that are written at a time.
 const WRITE: usize = 1 << 20;
@@ -65,7 +65,7 @@ pub(super) fn unusable(folder: &Path, why: &dyn Display) -> BackupError {
          --scratch chooses another directory",
         folder.display()
     ));
-    error.lacks = Some(Lack::Scratch);
+    error.missing = Some(Prerequisite::Scratch);
     error
 }
 

@@ -15,7 +15,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::process::{Child, Command};
 
 use crate::bucket::Bucket;
-use crate::encryption::{command_path, key};
+use crate::encryption::key;
 use crate::real_etcd::members::restore_etcd;
 use crate::world::{CLUSTER, World, age};
 
@@ -48,8 +48,7 @@ impl Store {
     /// A store for `segments` segments of this cluster. It has none yet, and no entry.
     pub(super) async fn new(etcd: &LocalEtcd, segments: i64, encrypted: bool) -> Self {
         let bucket = Bucket::start(&[]).await;
-        let mut world = bucket.world();
-        world.export("PATH", &command_path());
+        let world = bucket.world();
         let recipient = encrypted.then(key).map(|(secret, public)| {
             world.set("age-identity", &secret);
             public

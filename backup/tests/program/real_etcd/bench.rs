@@ -19,7 +19,7 @@ use super::members::start_etcd;
 use super::sample::Sample;
 use super::workload::Workload;
 use crate::bucket::Bucket;
-use crate::encryption::{command_path, key};
+use crate::encryption::key;
 use crate::world::{CLUSTER, World};
 
 /// A running `muster-backup archive`.
@@ -94,8 +94,7 @@ pub(super) struct Bench {
 impl Bench {
     pub(super) async fn start(size: usize, seed: u64, encrypted: bool) -> Self {
         let (members, bucket) = (start_etcd(size).await, Bucket::start(&[]).await);
-        let mut world = bucket.world();
-        world.export("PATH", &command_path());
+        let world = bucket.world();
         std::fs::create_dir(world.path("scratch")).unwrap();
         let recipient = encrypted.then(key).map(|(secret, public)| {
             world.set("age-identity", &secret);

@@ -125,7 +125,7 @@ impl Access {
 
     fn url(&self, seat: u32, port: u16) -> String {
         let scheme = if self.tls { "https" } else { "http" };
-        // The pod's resolver appends the cluster domain. A domain that members report must not redirect a snapshot.
+        // The Job appends the cluster domain of its own pod. A domain that members report must not redirect a snapshot.
         let (pod, service) = (self.names.pod(seat), self.names.peer_service());
         format!("{scheme}://{pod}.{service}.{OWN_NAMESPACE}.svc:{port}")
     }
