@@ -1,6 +1,7 @@
 //! What the check answers if a change must not be made.
 
 use muster_api::Names;
+use muster_api::protocol::names::Certificate;
 use muster_api::reasons::cure::Cure;
 
 use self::Kind::{Impossible, Risky};
@@ -70,7 +71,7 @@ impl Lockout {
                      {names}-root-ca, whose new key would overwrite the Secret, and then restore that from a backup. If they are from \
                      another issuer, name that in tls.issuerRef instead"
                 ))
-                .with(Some(Cure::NewCa)),
+                .with(Some(Cure::NewCa(Certificate::ALL.map(|certificate| names.issued(certificate)).into()))),
         }
     }
 }

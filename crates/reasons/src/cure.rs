@@ -151,8 +151,8 @@ pub enum Cure {
     DeleteAllPods(u32),
     /// The same for members whose data may not outlive their pods.
     RestartInPlace,
-    /// Have all certificates issued again, before the chart creates a new CA.
-    NewCa,
+    /// Have the certificates in these Secrets issued again, before the chart creates a new CA.
+    NewCa(Vec<String>),
     /// Run the pods with the TLS setting that the data was written with.
     FormerTls,
 }
@@ -223,8 +223,8 @@ pub enum Step {
     DeleteBirthRecord,
     /// Keep Helm and Argo CD from deleting the Secret with the cluster's name.
     KeepSecret,
-    /// Delete the Secrets that cert-manager has issued.
-    DeleteCertificates,
+    /// Delete these Secrets.
+    DeleteSecrets(Vec<String>),
     /// Delete these pods.
     DeletePods(Vec<u32>),
     /// Delete these PVCs.
@@ -301,7 +301,7 @@ impl Cure {
             Self::DeleteAllPods(_) => "a rolling restart would stall, so restart all members together, which keeps the data on their PVCs".into(),
             Self::RestartInPlace => "do not delete the pods, which loses data that is not on PVCs, but restart etcd in each of them \
                 (docs/guides/etcd-chart-recovery.md#if-the-ca-has-changed)".into(),
-            Self::NewCa => "start with a new CA, whose certificate the clients must load".into(),
+            Self::NewCa(_) => "start with a new CA, whose certificate the clients must load".into(),
             Self::FormerTls => installer.choose(
                 "make sure that spec.storage.whenDeleted is Retain, delete the EtcdCluster and its birth record, and create it again \
                  with its former spec.tls",
@@ -353,7 +353,7 @@ impl Cure {
             }
             .steps(),
             Self::RenewTokens => vec![Step::Restart],
-            Self::NewCa => vec![Step::DeleteCertificates, Step::Apply],
+            Self::NewCa(issued) => vec![Step::DeleteSecrets(issued.clone()), Step::Apply],
             Self::DeleteAllPods(replicas) => vec![Step::DeletePods((0..*replicas).collect())],
             Self::MakeRoom(size) => vec![installer.choose(Step::Scale(*size), Step::Apply, Step::Apply)],
             _ => Vec::new(),
@@ -425,10 +425,7 @@ impl Step {
                 "annotate secret {name} --overwrite helm.sh/resource-policy=keep argocd.argoproj.io/sync-options=Prune=false \
                  argocd.argoproj.io/compare-options=IgnoreExtraneous"
             ),
-            Self::DeleteCertificates => {
-                let secrets = ["server", "peer", "agent", "client"].map(|holder| format!("{name}-{holder}-issued"));
-                format!("delete secret {} --ignore-not-found", secrets.join(" "))
-            }
+            Self::DeleteSecrets(names) => format!("delete secret {} --ignore-not-found", names.join(" ")),
             Self::DeletePods(seats) => format!("delete pod {} --ignore-not-found", list("", seats)),
             Self::DeletePvcs(seats) => format!("delete pvc {}", list("data-", seats)),
             Self::ExpandPvcs(seats, size) => {

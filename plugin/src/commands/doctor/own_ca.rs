@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
+use muster_api::protocol::names::Certificate;
+use muster_api::protocol::workload::CHART_CA;
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -14,9 +16,6 @@ use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
 use crate::output::tell;
 
-/// The StatefulSet's annotation with the name of the CA's Secret.
-const CHART_CA: &str = "etcd.etcd.io/chart-ca";
-
 /// Reports certificates that their next renewal would move to another CA.
 ///
 /// # Errors
@@ -25,7 +24,7 @@ pub(super) async fn examine(kubernetes: &ApiAccess, look: &ClusterLook) -> Resul
     let Some(ca) = look.cluster.annotations().get(CHART_CA) else {
         return Ok(None);
     };
-    let issued = ["server", "peer", "agent", "client"].map(|holder| format!("{}-{holder}-issued", look.names));
+    let issued = Certificate::ALL.map(|certificate| look.names.issued(certificate));
     let read = async {
         let secrets = kubernetes.api::<Secret>();
         let all = [ca].into_iter().chain(&issued).map(|name| secrets.get_opt(name));
