@@ -7,6 +7,7 @@ mod full_store;
 mod injected_sidecars;
 mod job_limits;
 mod killed_jobs;
+mod long_names;
 mod overdue_schedule;
 mod restore_from_other_tools;
 mod restore_refusals;
@@ -38,4 +39,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     revision_scale::SCENARIOS,
     causes::SCENARIOS,
     full_store::SCENARIOS,
+    long_names::SCENARIOS,
 ];

@@ -39,7 +39,8 @@ async fn readme(cx: &Ctx) -> Result<()> {
     );
     Shell::new(cx, &[]).await?.run(&after_build(cx, "make deploy")?).await?;
     let found = cx.cluster("etcd").with_tls().client().await?.get("hello", None).await?;
-    ensure!(found.count() == 1, "{found:?}");
+    let value = found.kvs().first().map(|pair| pair.value());
+    ensure!(value == Some(b"world"), "{found:?}");
     Ok(())
 }
 
@@ -75,7 +76,7 @@ async fn backup_and_restore(cx: &Ctx) -> Result<()> {
     Ok(())
 }
 
-/// A shell with age, which the image build has put into the cache.
+/// A shell with age.
 async fn reader(cx: &Ctx) -> Result<Shell<'_>> {
     Shell::new(cx, &[cx.path_from("age.sh", &[]).await?]).await
 }

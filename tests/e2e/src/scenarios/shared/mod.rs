@@ -7,6 +7,7 @@ pub(crate) mod backups;
 pub(crate) mod contents;
 pub(crate) mod dns;
 pub(crate) mod joint_deletion;
+pub(crate) mod long_names;
 pub(crate) mod manifests;
 pub(crate) mod many_keys;
 pub(crate) mod overwrites;
