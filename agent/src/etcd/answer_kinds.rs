@@ -20,15 +20,12 @@ impl Failure {
             return "permission_denied";
         }
         let (Self::Refused(why) | Self::Unknown(why)) = self;
-        let named = LABELS.iter().find(|(phrase, _)| why.contains(phrase));
-        named.map_or_else(
-            || match self {
-                Self::Refused(_) => "refused",
-                // Usually a failed connection.
-                Self::Unknown(_) => "unavailable",
-            },
-            |(_, kind)| kind,
-        )
+        match (LABELS.iter().find(|(phrase, _)| why.contains(phrase)), self) {
+            (Some((_, kind)), _) => kind,
+            (None, Self::Refused(_)) => "refused",
+            // Usually a failed connection.
+            (None, Self::Unknown(_)) => "unavailable",
+        }
     }
 }
 

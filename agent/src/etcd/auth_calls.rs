@@ -12,8 +12,9 @@ use tonic_prost::ProstCodec;
 
 use super::{Failure, failure};
 use crate::pod::certificates::Certificates;
+use crate::process::runtime::lock;
 
-/// The timeout of each request, which goes through raft.
+/// The timeout of each request. Each goes through Raft, and hashing a password takes 0.1 s.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Identifies the contents of an auth store. Each write adds 1 to the revision.
@@ -165,9 +166,7 @@ impl AuthCalls {
 
     /// Closes the connection. The next request opens one with the current certificates.
     pub(super) fn close(&self) {
-        if let Ok(mut channel) = self.channel.lock() {
-            *channel = None;
-        }
+        *lock(&self.channel) = None;
     }
 
     async fn call<Q, A>(&self, path: &'static str, request: Q) -> Result<A, Failure>
@@ -186,13 +185,11 @@ impl AuthCalls {
             let response = response.map_err(|status| failure(&status.into()))?;
             Ok(response.into_inner())
         };
-        let silent = || unknown(format!("no response from {} within {} s", self.url, TIMEOUT.as_secs()));
-        let result = tokio::time::timeout(TIMEOUT, work).await;
-        result.unwrap_or_else(|_| Err(silent())).inspect_err(|_| self.close())
+        within(&self.url, work).await.inspect_err(|_| self.close())
     }
 
     fn channel(&self) -> Result<Channel, Failure> {
-        let mut known = self.channel.lock().map_err(unknown)?;
+        let mut known = lock(&self.channel);
         if let Some(channel) = known.as_ref() {
             return Ok(channel.clone());
         }
@@ -204,6 +201,12 @@ impl AuthCalls {
             .insert(endpoint.connect_timeout(Duration::from_secs(1)).connect_lazy())
             .clone())
     }
+}
+
+/// Applies [`TIMEOUT`] to a request to `url`.
+pub(super) async fn within<T>(url: &str, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    let silent = |_| unknown(format!("no response from {url} within {} s", TIMEOUT.as_secs()));
+    tokio::time::timeout(TIMEOUT, work).await.map_err(silent)?
 }
 
 fn unknown(error: impl ToString) -> Failure {

@@ -4,21 +4,15 @@
 //! Agents therefore keep working once their user has the root role. Clients with the certificate in the Secret
 //! NAME-client-tls are root. Every step is idempotent: "already exists" counts as success.
 
-use std::time::Duration;
-
-use etcd_client::{Client, ConnectOptions, Error, GetOptions, UserAddOptions};
+use etcd_client::{Client, ConnectOptions, Error, UserAddOptions};
 use muster_api::values::password::WRONG_PASSWORD;
 
-use super::auth_calls::AuthCalls;
+use super::auth_calls::{AuthCalls, TIMEOUT, within};
 use super::session::WithToken;
 use super::{Etcd, Failure, LIST_TIMEOUT, failure};
 
 /// The name of both the superuser and the role that grants full access.
 const ROOT: &str = "root";
-/// The timeout of each request. Each goes through Raft, and hashing a password takes 0.1 s.
-const TIMEOUT: Duration = Duration::from_secs(10);
-/// The lowest key. It need not exist.
-const ANY: &str = "\0";
 /// etcd's error message for a user or role that exists.
 const EXISTS: &str = "already exists";
 
@@ -84,10 +78,8 @@ impl Etcd {
     /// # Errors
     /// etcd does not respond.
     pub(crate) async fn locks_agents_out(&self, url: &str) -> Result<bool, Failure> {
-        let options = GetOptions::new().with_serializable().with_keys_only().with_limit(1);
-        let read = |mut client: Client| async move { client.get(ANY, Some(options)).await };
-        match self.ask(url, LIST_TIMEOUT, read).await {
-            Ok(_) => Ok(false),
+        match self.reads(url, LIST_TIMEOUT).await {
+            Ok(()) => Ok(false),
             Err(refusal) if refusal.is_auth_error() => Ok(true),
             Err(failure) => Err(failure),
         }
@@ -193,11 +185,6 @@ async fn step<T>(url: &str, request: impl Future<Output = Result<T, Error>>) -> 
         }
     };
     within(url, made).await
-}
-
-async fn within<T>(url: &str, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    let silent = |_| Failure::Unknown(format!("no response from {url} within {} s", TIMEOUT.as_secs()));
-    tokio::time::timeout(TIMEOUT, work).await.map_err(silent)?
 }
 
 #[cfg(test)]

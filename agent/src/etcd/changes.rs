@@ -130,14 +130,7 @@ impl Etcd {
 
     /// Checks that the endpoint belongs to `cluster`.
     async fn confirm(&self, url: &str, cluster: ClusterId) -> Result<(), Failure> {
-        let list = self
-            .ask(
-                url,
-                CONFIRM_TIMEOUT,
-                |mut client| async move { client.member_list().await },
-            )
-            .await?;
-        check(url, cluster, list.header())
+        check(url, cluster, self.member_list(url, CONFIRM_TIMEOUT).await?.header())
     }
 }
 

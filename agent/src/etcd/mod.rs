@@ -35,6 +35,7 @@ use prometheus_client::metrics::counter::Counter;
 
 use crate::net::request_counts::RequestCounts;
 use crate::pod::certificates::Certificates;
+use crate::process::runtime::lock;
 pub(crate) use exit_reason::{exit_reason, is_disk_full};
 pub(crate) use peer_port::{PeerAccess, PeerPort};
 pub(crate) use quota::{DatabaseUsage, ListedMember};
@@ -118,9 +119,7 @@ struct Unfinished<'a> {
 
 impl Drop for Unfinished<'_> {
     fn drop(&mut self) {
-        if let Ok(mut clients) = self.etcd.clients.lock() {
-            clients.remove(self.url);
-        }
+        lock(&self.etcd.clients).remove(self.url);
     }
 }
 
@@ -152,15 +151,13 @@ impl Etcd {
     }
 
     async fn client(&self, url: &str) -> Result<Client, Failure> {
-        let known = self.clients.lock().ok().and_then(|clients| clients.get(url).cloned());
+        let known = lock(&self.clients).get(url).cloned();
         if let Some(client) = known {
             return Ok(client);
         }
         let token = WithToken(self.session().map(|session| session.token(url)));
         let client = self.connect(url, ConnectOptions::new(), token).await?;
-        if let Ok(mut clients) = self.clients.lock() {
-            clients.insert(url.to_owned(), client.clone());
-        }
+        lock(&self.clients).insert(url.to_owned(), client.clone());
         Ok(client)
     }
 
@@ -186,21 +183,17 @@ impl Etcd {
 
     /// Sets the client URLs of the external members.
     pub(crate) fn set_external_urls(&self, urls: &[String]) {
-        if let Ok(mut known) = self.elsewhere.lock() {
-            urls.clone_into(&mut known);
-        }
+        urls.clone_into(&mut lock(&self.elsewhere));
     }
 
     /// The client URLs of the external members.
     pub(crate) fn elsewhere(&self) -> Vec<String> {
-        self.elsewhere.lock().map(|urls| urls.clone()).unwrap_or_default()
+        lock(&self.elsewhere).clone()
     }
 
     /// Drops the connection to `url`, so that the next request reconnects.
     pub(crate) fn disconnect(&self, url: &str) {
-        if let Ok(mut clients) = self.clients.lock() {
-            clients.remove(url);
-        }
+        lock(&self.clients).remove(url);
         if let Some(session) = &self.session {
             session.suspect(url);
         }
@@ -208,9 +201,7 @@ impl Etcd {
 
     /// Drops the connections to all endpoints for which `keep` returns false.
     pub(crate) fn retain(&self, keep: impl Fn(&str) -> bool) {
-        if let Ok(mut clients) = self.clients.lock() {
-            clients.retain(|url, _| keep(url));
-        }
+        lock(&self.clients).retain(|url, _| keep(url));
         if let Some(session) = &self.session {
             session.retain(keep);
         }
@@ -340,18 +331,17 @@ impl Etcd {
         self.ask(url, DOWNGRADE_TIMEOUT, ask).await.map(drop)
     }
 
+    async fn member_list(&self, url: &str, within: Duration) -> Result<etcd_client::MemberListResponse, Failure> {
+        let list = |mut client: Client| async move { client.member_list().await };
+        self.ask(url, within, list).await
+    }
+
     /// Reads this endpoint's local member list, which may be stale.
     ///
     /// # Errors
     /// etcd does not respond, or is a learner, which does not serve this request.
     pub(crate) async fn list(&self, url: &str, names: &Names) -> Result<MemberList, Failure> {
-        let list = self
-            .ask(
-                url,
-                LIST_TIMEOUT,
-                |mut client| async move { client.member_list().await },
-            )
-            .await?;
+        let list = self.member_list(url, LIST_TIMEOUT).await?;
         let cluster = list.header().map_or(0, etcd_client::ResponseHeader::cluster_id);
         let members = list.members().iter();
         let members = members.map(|m| {

@@ -18,6 +18,7 @@ use tokio::task::JoinSet;
 use tokio::time::{timeout, timeout_at};
 
 use super::Failure;
+use crate::process::runtime::lock;
 
 /// The age at which a request is abandoned, because its response would be too stale for any decision.
 pub(super) const OLDEST: Duration = timing::FRESHNESS;
@@ -114,23 +115,18 @@ impl<T: Send + 'static> Pending<T> {
     }
 
     fn queue(&self, url: &str) -> Arc<AsyncMutex<Queue<T>>> {
-        let empty = || {
-            Arc::new(AsyncMutex::new(Queue {
-                sent: JoinSet::new(),
-                last: None,
-            }))
+        let empty = || Queue {
+            sent: JoinSet::new(),
+            last: None,
         };
-        match self.queues.lock() {
-            Ok(mut queues) => queues.entry(url.to_owned()).or_insert_with(empty).clone(),
-            Err(_) => empty(),
-        }
+        let mut queues = lock(&self.queues);
+        let queue = queues.entry(url.to_owned());
+        queue.or_insert_with(|| Arc::new(AsyncMutex::new(empty()))).clone()
     }
 
     /// Cancels the requests to all endpoints for which `keep` returns false, and discards their responses.
     pub(super) fn retain(&self, keep: impl Fn(&str) -> bool) {
-        if let Ok(mut queues) = self.queues.lock() {
-            queues.retain(|url, _| keep(url));
-        }
+        lock(&self.queues).retain(|url, _| keep(url));
     }
 }
 

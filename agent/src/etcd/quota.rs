@@ -105,14 +105,20 @@ fn unlimited(quota: i64) -> u64 {
     u64::try_from(quota).unwrap_or(u64::MAX)
 }
 
+async fn deactivate(client: &mut Client, alarm: AlarmType, member: u64) -> Result<(), etcd_client::Error> {
+    let mut options = AlarmOptions::new();
+    options.with_member(member);
+    client.alarm(AlarmAction::Deactivate, alarm, Some(options)).await?;
+    Ok(())
+}
+
 impl Etcd {
     /// Lists the members with their client URLs.
     ///
     /// # Errors
     /// See [`Failure`].
     pub(crate) async fn listed_members(&self, url: &str) -> Result<Vec<ListedMember>, Failure> {
-        let list = |mut client: Client| async move { client.member_list().await };
-        let answer = self.ask(url, LIST_TIMEOUT, list).await?;
+        let answer = self.member_list(url, LIST_TIMEOUT).await?;
         let listed = |member: &etcd_client::Member| ListedMember {
             id: MemberId(member.id()),
             name: member.name().to_owned(),
@@ -136,11 +142,7 @@ impl Etcd {
             for alarm in raised.alarms().iter().filter(|it| it.alarm() == AlarmType::Corrupt) {
                 let id = alarm.member_id();
                 if id != 0 && list.members().iter().all(|member| member.id() != id) {
-                    let mut member = AlarmOptions::new();
-                    member.with_member(id);
-                    client
-                        .alarm(AlarmAction::Deactivate, AlarmType::Corrupt, Some(member))
-                        .await?;
+                    deactivate(&mut client, AlarmType::Corrupt, id).await?;
                     disarmed.push(MemberId(id));
                 }
             }
@@ -177,11 +179,7 @@ impl Etcd {
                 .iter()
                 .filter(|alarm| alarm.alarm() == AlarmType::Nospace)
             {
-                let mut member = AlarmOptions::new();
-                member.with_member(alarm.member_id());
-                client
-                    .alarm(AlarmAction::Deactivate, AlarmType::Nospace, Some(member))
-                    .await?;
+                deactivate(&mut client, AlarmType::Nospace, alarm.member_id()).await?;
             }
             Ok(())
         };

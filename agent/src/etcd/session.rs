@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use etcd_client::{BalancedChannelBuilder, Channel};
@@ -29,6 +29,7 @@ use super::Failure;
 use super::auth_calls::AuthCalls;
 use crate::pod::certificates::Certificates;
 use crate::pod::root_password::{PREVIOUS, read_password};
+use crate::process::runtime::lock;
 
 /// The backoff after a login, if another one is unlikely to help.
 const LOGIN_BACKOFF: Duration = Duration::from_secs(5);
@@ -66,10 +67,6 @@ pub(super) struct Token {
 struct Attempt {
     at: Instant,
     succeeded: bool,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Session {

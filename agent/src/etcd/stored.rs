@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use muster_api::protocol::names::Names;
 use muster_api::protocol::transport::Transport;
-use muster_membership::{ClusterId, MemberList};
+use muster_membership::{ClusterId, Member, MemberId, MemberList};
 use serde::Deserialize;
 
 use super::member;
 use crate::net::http_get::http_get;
 use crate::net::pod_metrics::MetricsPage;
-use crate::net::secure_get::secure_get;
+use crate::net::secure_get::ConnectionPool;
 use crate::pod::certificates::Certificates;
 
 /// A member in etcd's JSON response, which omits empty fields.
@@ -44,7 +44,10 @@ pub(crate) async fn stored_list(
     let answer = match certificates.transport() {
         // With both transports, the standard peer port serves plain text.
         Transport::Plain | Transport::Both => http_get(host, "/members", within).await?,
-        Transport::Tls => secure_get(certificates, host, "/members", within).await?,
+        Transport::Tls => {
+            let connections = ConnectionPool::default();
+            connections.get(certificates, host, "/members", within).await?
+        }
     };
     anyhow::ensure!(answer.status() == 200, "{host}: {}", answer.status());
     let cluster = answer
@@ -75,10 +78,7 @@ pub(crate) async fn has_no_leader(host: &str, had_none: bool, within: Duration) 
     Ok(String::from_utf8_lossy(answer.body()).contains("RAFT NO LEADER"))
 }
 
-fn read(
-    body: &[u8],
-    names: &Names,
-) -> serde_json::Result<BTreeMap<muster_membership::MemberId, muster_membership::Member>> {
+fn read(body: &[u8], names: &Names) -> serde_json::Result<BTreeMap<MemberId, Member>> {
     let entries: Vec<Entry> = serde_json::from_slice(body)?;
     let entries = entries.into_iter();
     Ok(entries
@@ -88,7 +88,7 @@ fn read(
 
 #[cfg(test)]
 mod tests {
-    use muster_membership::{MemberId, Seat};
+    use muster_membership::Seat;
 
     use super::*;
 

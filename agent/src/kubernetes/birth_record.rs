@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{ObjectMeta, PostParams};
+use kube::api::PostParams;
 use muster_api::HexId;
 use muster_api::protocol::birth::{BirthRecord, Claim, Formed, Founding};
 use muster_api::protocol::rollback::record::{PROGRESS, REQUEST};
@@ -17,6 +17,7 @@ use muster_api::protocol::snapshot_source::SnapshotSource;
 use muster_membership::{Birth, BirthPhase, ClusterId, Seat};
 
 use super::Kubernetes;
+use crate::process::runtime::lock;
 
 /// After a write times out, the next read shows whether it was applied.
 const WRITE_TIMEOUT: Duration = Duration::from_millis(2_500);
@@ -70,17 +71,12 @@ impl BirthStore {
         let name = self.api.config.names().birth_record();
         let object = self.api.config_maps.get_opt(&name).await?;
         let record = object.as_ref().map(parse).transpose()?;
-        if let Ok(mut last) = self.last.lock() {
-            *last = object;
-        }
-        if let (Some(record), Ok(mut known)) = (&record, self.known.lock()) {
-            *known = Some(record.clone());
-        }
-        if let Some(record) = &record
-            && record.cluster_id().is_some()
-            && let Ok(mut last_claimed) = self.last_claimed.lock()
-        {
-            *last_claimed = Some(record.clone());
+        *lock(&self.last) = object;
+        if let Some(record) = &record {
+            *lock(&self.known) = Some(record.clone());
+            if record.cluster_id().is_some() {
+                *lock(&self.last_claimed) = Some(record.clone());
+            }
         }
         Ok(record.map(|r| seen(&r, &self.api.config.namespace, self.api.clock.now())))
     }
@@ -88,7 +84,7 @@ impl BirthStore {
     /// Whether the record, as it was last seen, says that `cluster` has its own token key.
     pub(crate) fn has_own_token_key(&self, cluster: HexId) -> bool {
         let lists = |record: &BirthRecord| record.own_token_keys().any(|id| id == cluster);
-        self.known.lock().is_ok_and(|known| known.as_ref().is_some_and(lists))
+        lock(&self.known).as_ref().is_some_and(lists)
     }
 
     /// Writes a bootstrap claim, or takes over the one with `token` from this seat's previous volume.
@@ -212,7 +208,7 @@ impl BirthStore {
     /// The request failed, or the record has changed.
     pub(crate) async fn withdraw_recovery(&self, volume: &str) -> Result<(), BirthFailure> {
         let namespace = Some(self.api.config.namespace.clone());
-        let last = self.last.lock().ok().and_then(|last| last.clone());
+        let last = lock(&self.last).clone();
         let record = parse(&last.ok_or(BirthFailure::Changed("it is missing"))?)?;
         let mine = matches!(&record.phase, Founding::Claimed(claim) if claim.volume.as_deref() == Some(volume));
         let open = matches!(record.phase, Founding::Claimed(_)) && !record.begun;
@@ -300,12 +296,12 @@ impl BirthStore {
     /// # Errors
     /// The request failed, or the record already names a cluster.
     pub(crate) async fn republish(&self, cluster: ClusterId, own_token_key: Option<HexId>) -> Result<(), BirthFailure> {
-        let missing = self.last.lock().is_ok_and(|last| last.is_none());
+        let missing = lock(&self.last).is_none();
         let namespace = Some(self.api.config.namespace.clone());
         let transport = self.api.config.certificates.transport();
         let names = self.api.config.names();
         let cluster_id = HexId(cluster.0);
-        let known = self.last_claimed.lock().ok().and_then(|known| known.clone());
+        let known = lock(&self.last_claimed).clone();
         let mut known = known
             .filter(|known| known.cluster_id() == Some(cluster_id))
             .unwrap_or_else(|| BirthRecord::formed("", cluster_id));
@@ -325,26 +321,14 @@ impl BirthStore {
                 begun: false,
                 ..known.with_peer_service(&names)
             };
-            let object = ConfigMap {
-                metadata: ObjectMeta {
-                    name: Some(names.birth_record()),
-                    labels: Some(names.labels()),
-                    ..ObjectMeta::default()
-                },
-                data: Some(
-                    record
-                        .having_seen([self.highest_revision()])
-                        .with_own_token_key(own_token_key)
-                        .to_data(),
-                ),
-                ..ConfigMap::default()
-            };
+            let record = record.having_seen([self.highest_revision()]);
+            let name = names.birth_record();
             // Use server-side apply: RBAC can restrict it to one resource name, unlike a plain create.
             let apply = kube::api::PatchParams::apply(muster_api::protocol::names::LEADER_MANAGER);
             let body = serde_json::json!({
-                "apiVersion": "v1", "kind": "ConfigMap", "metadata": object.metadata, "data": object.data,
+                "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": name, "labels": names.labels() },
+                "data": record.with_own_token_key(own_token_key).to_data(),
             });
-            let name = names.birth_record();
             let body = kube::api::Patch::Apply(body);
             return with_timeout(self.api.config_maps.patch(&name, &apply, &body)).await;
         }
@@ -371,7 +355,7 @@ impl BirthStore {
         &self,
         change: impl FnOnce(BirthRecord) -> Result<BirthRecord, BirthFailure>,
     ) -> Result<(), BirthFailure> {
-        let last = self.last.lock().ok().and_then(|last| last.clone());
+        let last = lock(&self.last).clone();
         let mut object = last.ok_or(BirthFailure::Changed("it is missing"))?;
         let record = parse(&object)?;
         // The change may drop what the record says about an earlier restore.

@@ -3,13 +3,15 @@
 //! No membership decision depends on it. It explains why a member rejects valid certificates, and it is the common
 //! clock from which restored clusters derive their first revision.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use hyper::HeaderMap;
 use hyper::header::DATE;
 use k8s_openapi::jiff::Timestamp;
 use k8s_openapi::jiff::fmt::rfc2822;
+
+use crate::process::runtime::lock;
 
 /// The smallest skew that is reported, in seconds.
 const MIN_SKEW_SECONDS: i64 = 60;
@@ -33,13 +35,13 @@ struct Skew {
 impl ApiClock {
     /// Seconds by which this machine's clock is ahead, or behind if negative; none if they agree within a minute.
     pub(crate) fn ahead(&self) -> Option<i64> {
-        let ahead = self.skew().ahead;
+        let ahead = lock(&self.0).ahead;
         (ahead.abs() >= MIN_SKEW_SECONDS).then_some(ahead)
     }
 
     /// The API server's time, up to 1 s behind. Before the first response, the local time.
     pub(crate) fn now(&self) -> Timestamp {
-        let last_date = self.skew().last_date;
+        let last_date = lock(&self.0).last_date;
         let now = last_date.and_then(|(time, at)| time.checked_add(at.elapsed()).ok());
         now.unwrap_or_else(Timestamp::now)
     }
@@ -51,7 +53,7 @@ impl ApiClock {
             return;
         };
         let ahead = now.as_second() - date.timestamp().as_second();
-        let mut skew = self.skew();
+        let mut skew = lock(&self.0);
         let is_throttled = skew
             .changed
             .is_some_and(|changed| at.duration_since(changed) < UPDATE_INTERVAL);
@@ -60,10 +62,6 @@ impl ApiClock {
             (skew.ahead, skew.changed) = (ahead, Some(at));
         }
         skew.last_date = Some((date.timestamp(), at));
-    }
-
-    fn skew(&self) -> MutexGuard<'_, Skew> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -14,6 +14,7 @@ use muster_api::protocol::names::{
 };
 use muster_api::{HexId, Reason};
 use muster_membership::{Answer, MemberList, Published, timing};
+use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
@@ -77,8 +78,8 @@ impl LeaderView {
     /// The status fields. All agents write them as the same field manager, because server-side apply would merge the
     /// lists of two managers. The CRD of format version 1 lacks `membersConfirmed`, but that version's operator never
     /// requests it.
-    pub(crate) fn fields(&self) -> serde_json::Value {
-        let mut fields = serde_json::json!({
+    pub(crate) fn fields(&self) -> Value {
+        let mut fields = json!({
             "clusterID": self.cluster_id, "leader": self.leader, "members": self.members,
         });
         if let Some(question) = &self.confirmed {
@@ -108,7 +109,7 @@ impl Kubernetes {
         let write = async {
             loop {
                 let mut patch = patch(view.fields());
-                patch["metadata"] = serde_json::json!({ "resourceVersion": read.version });
+                patch["metadata"] = json!({ "resourceVersion": read.version });
                 match self.clusters.patch_status(cluster, &params, &Patch::Apply(patch)).await {
                     Err(kube::Error::Api(status)) if status.is_conflict() => {}
                     written => return Ok(written.map(drop)?),
@@ -124,8 +125,8 @@ impl Kubernetes {
 }
 
 /// The server-side apply patch for these status fields.
-fn patch(status: serde_json::Value) -> serde_json::Value {
-    serde_json::json!({ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster", "status": status })
+fn patch(status: Value) -> Value {
+    json!({ "apiVersion": "etcd.etcd.io/v1alpha1", "kind": "EtcdCluster", "status": status })
 }
 
 /// The channels to the tasks that publish each part of the status when it changes.
@@ -146,59 +147,39 @@ pub(crate) struct Publisher {
 impl Publisher {
     /// Starts publishing to the EtcdCluster that `cluster` names.
     pub(crate) fn start(api: &Kubernetes, cluster: watch::Receiver<Option<String>>) -> Self {
-        let (seat, seats) = watch::channel(None);
-        let (leader, leaders) = watch::channel(None);
-        let manager = agent_manager(&api.config.pod);
-        tokio::spawn(publish(
-            api.clone(),
-            cluster.clone(),
-            seats,
-            manager,
-            Schedule { again: None, pause },
-            |seat: &SeatStatus| serde_json::json!({ "seats": [seat] }),
-        ));
-        let (answer, answers) = watch::channel(None);
-        tokio::spawn(publish(
-            api.clone(),
-            cluster.clone(),
-            answers,
-            REPLACEMENT_MANAGER.into(),
-            Schedule::TWICE,
-            replacement::fields,
-        ));
-        let (auth, states) = watch::channel(None);
-        tokio::spawn(publish(
-            api.clone(),
-            cluster.clone(),
-            states,
-            AUTH_MANAGER.into(),
-            Schedule::TWICE,
-            |auth: &AuthStatus| serde_json::json!({ "auth": auth }),
-        ));
-        let (users, reports) = watch::channel(None);
-        tokio::spawn(publish(
-            api.clone(),
-            cluster.clone(),
-            reports,
-            USERS_REPORT_MANAGER.into(),
-            Schedule::TWICE,
-            |users: &UsersReport| serde_json::json!({ "auth": { "users": users } }),
-        ));
-        tokio::spawn(publish(
-            api.clone(),
+        let target = Target {
+            api: api.clone(),
             cluster,
-            leaders,
-            LEADER_MANAGER.into(),
-            Schedule::TWICE,
-            LeaderView::fields,
-        ));
+        };
+        let seat = |seat: &SeatStatus| json!({ "seats": [seat] });
+        let auth = |auth: &AuthStatus| json!({ "auth": auth });
+        let users = |users: &UsersReport| json!({ "auth": { "users": users } });
         Self {
-            seat,
-            leader,
-            auth,
-            answer,
-            users,
+            seat: target.spawn(&agent_manager(&api.config.pod), Schedule { again: None, pause }, seat),
+            answer: target.spawn(REPLACEMENT_MANAGER, Schedule::TWICE, replacement::fields),
+            auth: target.spawn(AUTH_MANAGER, Schedule::TWICE, auth),
+            users: target.spawn(USERS_REPORT_MANAGER, Schedule::TWICE, users),
+            leader: target.spawn(LEADER_MANAGER, Schedule::TWICE, LeaderView::fields),
         }
+    }
+}
+
+/// The EtcdCluster that is published to, once its name is known.
+#[derive(Clone)]
+struct Target {
+    api: Kubernetes,
+    cluster: watch::Receiver<Option<String>>,
+}
+
+impl Target {
+    /// Starts the task of one field manager, and returns its input.
+    fn spawn<T>(&self, manager: &str, schedule: Schedule<T>, body: fn(&T) -> Value) -> watch::Sender<Option<T>>
+    where
+        T: Clone + PartialEq + Send + Sync + 'static,
+    {
+        let (sender, values) = watch::channel(None);
+        tokio::spawn(publish(self.clone(), values, manager.to_owned(), schedule, body));
+        sender
     }
 }
 
@@ -233,12 +214,11 @@ impl<T> Schedule<T> {
 
 /// Sends each new value.
 async fn publish<T: Clone + PartialEq>(
-    api: Kubernetes,
-    mut cluster: watch::Receiver<Option<String>>,
+    Target { api, mut cluster }: Target,
     mut values: watch::Receiver<Option<T>>,
     manager: String,
     schedule: Schedule<T>,
-    body: impl Fn(&T) -> serde_json::Value,
+    body: fn(&T) -> Value,
 ) {
     let mut sent: Option<(String, T)> = None;
     let mut backoff = Backoff::with_jitter(MIN_BACKOFF, MAX_BACKOFF);

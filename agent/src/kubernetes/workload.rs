@@ -28,7 +28,7 @@ use tokio::sync::watch;
 use super::stateful_set::SeatSet;
 use super::{Kubernetes, cluster, replacement};
 use crate::net::backoff::Backoff;
-use crate::process::runtime::send_change;
+use crate::process::runtime::{lock, send_change};
 
 /// The initial and maximum backoff before a failed watch is restarted. Jitter can double them.
 const MIN_BACKOFF: Duration = Duration::from_millis(150);
@@ -142,10 +142,10 @@ impl WorkloadReader {
         };
         let uid = set.uid().unwrap_or_default();
         self.note(&set);
-        if self.owner_uid().as_deref() != Some(uid.as_str()) {
+        if !self.is_owned_by(&uid) {
             self.read_pod().await?;
         }
-        Ok(if self.owner_uid().as_deref() == Some(uid.as_str()) {
+        Ok(if self.is_owned_by(&uid) {
             (wants(&set), replacement::order(&set))
         } else {
             (Workload::NotMine, None)
@@ -160,9 +160,7 @@ impl WorkloadReader {
             .owner_references()
             .iter()
             .find(|o| o.controller == Some(true) && o.kind == "StatefulSet");
-        if let Ok(mut known) = self.owner.lock() {
-            *known = if is_own { owner.map(|o| o.uid.clone()) } else { None };
-        }
+        *lock(&self.owner) = if is_own { owner.map(|o| o.uid.clone()) } else { None };
         if is_own && let Some(revision) = pod.labels().get("controller-revision-hash") {
             _ = self.revision.set(revision.clone());
         }
@@ -179,48 +177,43 @@ impl WorkloadReader {
         // A deletion while the watch is down produces no event. Only an empty relist reveals it.
         let mut listed = false;
         while let Some(event) = events.next().await {
-            let event = match event {
+            let set = match event {
                 Ok(Event::Init) => {
                     listed = false;
                     continue;
                 }
-                Ok(Event::InitDone) if !listed => Ok(None),
-                Ok(Event::InitDone) => continue,
-                Ok(Event::Apply(set) | Event::InitApply(set)) => Ok(Some(set)),
-                Ok(Event::Delete(_)) => Ok(None),
-                Err(error) => Err(error),
-            };
-            match event {
-                Ok(set) => {
-                    backoff.reset();
-                    listed = set.is_some();
-                    if set.as_ref().is_some_and(SeatSet::rolls) && self.revision.get().is_none() {
-                        // After a failure, the pod counts as outdated until the next read.
-                        _ = tokio::time::timeout(POD_TIMEOUT, self.read_pod()).await;
-                    }
-                    match &set {
-                        Some(set) => self.note(set),
-                        // A recreated StatefulSet will specify its own listener.
-                        None => self.settings.send_modify(|it| Arc::make_mut(it).peer_listener = None),
-                    }
-                    let next = set.as_ref().map_or(Workload::Missing, wants);
-                    tracing::trace!(
-                        ?next,
-                        version = set.and_then(|set| set.resource_version()),
-                        "StatefulSet watch event"
-                    );
-                    send_change(&hint, Some(next));
-                }
+                Ok(Event::InitDone) if listed => continue,
+                Ok(Event::InitDone | Event::Delete(_)) => None,
+                Ok(Event::Apply(set) | Event::InitApply(set)) => Some(set),
                 Err(error) => {
                     tracing::debug!(%error, "the StatefulSet watch failed; restarting it");
                     tokio::time::sleep(backoff.pause()).await;
+                    continue;
                 }
+            };
+            backoff.reset();
+            listed = set.is_some();
+            if set.as_ref().is_some_and(SeatSet::rolls) && self.revision.get().is_none() {
+                // After a failure, the pod counts as outdated until the next read.
+                _ = tokio::time::timeout(POD_TIMEOUT, self.read_pod()).await;
             }
+            match &set {
+                Some(set) => self.note(set),
+                // A recreated StatefulSet will specify its own listener.
+                None => self.settings.send_modify(|it| Arc::make_mut(it).peer_listener = None),
+            }
+            let next = set.as_ref().map_or(Workload::Missing, wants);
+            tracing::trace!(
+                ?next,
+                version = set.and_then(|set| set.resource_version()),
+                "StatefulSet watch event"
+            );
+            send_change(&hint, Some(next));
         }
     }
 
-    fn owner_uid(&self) -> Option<String> {
-        self.owner.lock().ok().and_then(|owner| owner.clone())
+    fn is_owned_by(&self, uid: &str) -> bool {
+        lock(&self.owner).as_deref() == Some(uid)
     }
 
     fn note(&self, set: &SeatSet) {

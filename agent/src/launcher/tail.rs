@@ -2,10 +2,12 @@
 
 use std::collections::VecDeque;
 use std::io::{Read, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
+
+use crate::process::runtime::lock;
 
 /// The lines of a stream that are kept.
 #[derive(Debug, Default)]
@@ -44,14 +46,14 @@ impl Tail {
     /// Returns the lines after EOF. Waits only briefly, because a grandchild may still hold the stream open.
     pub(crate) async fn finish(self) -> Kept {
         _ = tokio::time::timeout(Duration::from_millis(200), self.ended).await;
-        std::mem::take(&mut *self.kept.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *lock(&self.kept))
     }
 }
 
 fn copy(mut from: impl Read, mut to: impl Write, kept: &Mutex<Kept>) {
     let (mut buffer, mut line) = ([0; 4096], Vec::new());
     let keep = |line: &[u8]| {
-        let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = lock(kept);
         let line = String::from_utf8_lossy(line).into_owned();
         kept.first.get_or_insert_with(|| line.clone());
         if kept.last.len() == LINES {

@@ -15,33 +15,24 @@ pub(crate) struct Backoff {
 impl Backoff {
     /// A backoff without jitter, for a server in the same pod.
     pub(crate) fn new(first: Duration, longest: Duration) -> Self {
-        Self::over(Self::builder(first, longest), longest)
-    }
-
-    /// A backoff whose jitter can double each delay, for a server with many clients.
-    pub(crate) fn with_jitter(first: Duration, longest: Duration) -> Self {
-        Self::over(
-            // backon's default seed is the same in every process.
-            Self::builder(first, longest)
-                .with_jitter()
-                .with_jitter_seed(rand::random()),
-            longest,
-        )
-    }
-
-    fn builder(first: Duration, longest: Duration) -> ExponentialBuilder {
-        ExponentialBuilder::new()
+        let builder = ExponentialBuilder::new()
             .with_min_delay(first)
             .with_max_delay(longest)
-            .without_max_times()
-    }
-
-    fn over(builder: ExponentialBuilder, longest: Duration) -> Self {
+            .without_max_times();
         Self {
             builder,
             pauses: builder.build(),
             longest,
         }
+    }
+
+    /// A backoff whose jitter can double each delay, for a server with many clients.
+    pub(crate) fn with_jitter(first: Duration, longest: Duration) -> Self {
+        let mut backoff = Self::new(first, longest);
+        // backon's default seed is the same in every process.
+        backoff.builder = backoff.builder.with_jitter().with_jitter_seed(rand::random());
+        backoff.reset();
+        backoff
     }
 
     /// The next delay.

@@ -1,6 +1,7 @@
 //! The async runtime. It is single-threaded, because the programs are mostly idle.
 
 use std::io;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::watch;
 
@@ -23,4 +24,9 @@ pub(crate) fn run<T: Send + 'static>(work: impl Future<Output = T> + Send + 'sta
 /// Sets a value. Only a change wakes its receivers.
 pub(crate) fn send_change<T: PartialEq>(sender: &watch::Sender<T>, value: T) {
     sender.send_if_modified(|known| std::mem::replace(known, value) != *known);
+}
+
+/// Locks a mutex. It cannot be poisoned in a release, because a panic aborts the process.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use muster_api::values::revision;
 
 use super::{BirthFailure, BirthStore};
+use crate::process::runtime::lock;
 
 impl BirthStore {
     /// Records revisions that were observed on any seat of this cluster.
@@ -23,7 +24,7 @@ impl BirthStore {
     /// # Errors
     /// The record was never read, or names an unknown scale.
     pub(crate) fn first_revision(&self, data: u64, seen: &[u64]) -> Result<u64, BirthFailure> {
-        let known = self.known.lock().ok().and_then(|known| known.clone());
+        let known = lock(&self.known).clone();
         let record = known.ok_or(BirthFailure::Changed("it is missing"))?;
         let noted = record.seen_revisions().chain([self.highest_revision()]);
         let seen: Vec<_> = noted.chain(seen.iter().copied()).collect();

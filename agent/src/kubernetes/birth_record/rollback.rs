@@ -7,13 +7,14 @@ use muster_api::protocol::rollback::record::{Progress, State};
 use muster_membership::{ClusterId, MemberId, Rollback, RollbackProgress, RollbackRequest, RollbackState, Seat};
 
 use super::{BirthFailure, BirthStore};
+use crate::process::runtime::lock;
 
 const OVER: BirthFailure = BirthFailure::Changed("the rollback is over");
 
 impl BirthStore {
     /// The raft index at which the rollback `id` began to switch, as last read.
     pub(crate) fn switch_index(&self, id: &str) -> Option<u64> {
-        let progress = self.known.lock().ok()?.as_ref()?.rollback_progress()?;
+        let progress = lock(&self.known).as_ref()?.rollback_progress()?;
         (progress.id == id).then_some(progress.index)
     }
 

@@ -41,33 +41,25 @@ impl EventLog {
     ) -> Vec<SeatEvent> {
         let before = self.phase.replace(phase);
         let entered = before != Some(phase);
-        let mut events = Vec::new();
-        let mut publish = |warning, reason, note: &str| {
-            events.push(SeatEvent {
-                warning,
-                reason,
-                note: note.to_owned(),
-                seat,
-                member: None,
-            });
-        };
-        match phase {
-            Phase::Refused if entered => publish(true, Reason::Refused, why),
-            Phase::Lost if entered => publish(true, Reason::ClusterLost, why),
+        let event = match phase {
+            Phase::Refused if entered => Some(SeatEvent::warning(seat, Reason::Refused, why)),
+            Phase::Lost if entered => Some(SeatEvent::warning(seat, Reason::ClusterLost, why)),
             // If the seat is already leaving when the agent starts, this is not a transition.
-            Phase::Leaving if entered && before.is_some() => publish(false, Reason::Leaving, why),
+            Phase::Leaving if entered && before.is_some() => Some(SeatEvent::normal(seat, Reason::Leaving, why)),
             Phase::Voter if before == Some(Phase::Learner) => {
-                publish(false, Reason::Promoted, "caught up and was promoted to voter")
+                let note = "caught up and was promoted to voter";
+                Some(SeatEvent::normal(seat, Reason::Promoted, note))
             }
             Phase::Voter if self.resumes && quorum == Quorum::Ok => {
-                publish(false, Reason::Resumed, "resumed serving from the data on its volume");
+                let note = "resumed serving from the data on its volume";
+                Some(SeatEvent::normal(seat, Reason::Resumed, note))
             }
-            _ => {}
-        }
+            _ => None,
+        };
         if phase == Phase::Voter && quorum == Quorum::Ok {
             self.resumes = false;
         }
-        events.retain(|event| self.is_new(event, now));
+        let mut events = Vec::from_iter(event.filter(|event| self.is_new(event, now)));
         events.extend(self.quorum_changed(quorum, why, seat, now));
         events
     }
@@ -83,18 +75,11 @@ impl EventLog {
             }
             self.quorum_lost = Some(now);
         }
-        let (warning, reason, note) = match (std::mem::replace(&mut self.quorum, quorum), quorum) {
-            (Quorum::Ok | Quorum::Unknown, Quorum::Lost) => (true, Reason::NoQuorum, why),
-            (Quorum::Lost, Quorum::Ok) => (false, Reason::QuorumBack, "quorum is restored"),
-            _ => return None,
-        };
-        Some(SeatEvent {
-            warning,
-            reason,
-            note: note.to_owned(),
-            seat,
-            member: None,
-        })
+        match (std::mem::replace(&mut self.quorum, quorum), quorum) {
+            (Quorum::Ok | Quorum::Unknown, Quorum::Lost) => Some(SeatEvent::warning(seat, Reason::NoQuorum, why)),
+            (Quorum::Lost, Quorum::Ok) => Some(SeatEvent::normal(seat, Reason::QuorumBack, "quorum is restored")),
+            _ => None,
+        }
     }
 
     /// The Event to send for a completed step. `event` is what [`event_of_step`] returned before the step ran.
@@ -121,137 +106,87 @@ impl EventLog {
 
 /// The Event of a step, if it succeeds. `observed` is what the step was decided from.
 pub(crate) fn event_of_step(step: &Action, observed: &Observed, why: &str) -> Option<SeatEvent> {
-    let (warning, reason, note) = match step {
-        Action::ClaimBirth { cluster, .. } => (false, Reason::Founding, format!("bootstrapping cluster {cluster}")),
-        Action::ClaimRecovery { .. } => (true, Reason::Recovering, why.to_owned()),
-        Action::MarkFormed => (false, Reason::Formed, "serving; the cluster is formed".into()),
+    let seat = observed.me.seat;
+    Some(match step {
+        Action::ClaimBirth { cluster, .. } => {
+            SeatEvent::normal(seat, Reason::Founding, format!("bootstrapping cluster {cluster}"))
+        }
+        Action::ClaimRecovery { .. } => SeatEvent::warning(seat, Reason::Recovering, why),
+        Action::MarkFormed => SeatEvent::normal(seat, Reason::Formed, "serving; the cluster is formed"),
         // Nothing was lost: this write records the external cluster that the seats join.
         Action::RepublishBirth { .. } if joins_external_cluster(observed) => return None,
-        Action::RepublishBirth { cluster } => (
-            true,
-            Reason::BirthRecordRestored,
-            format!("restored the birth record, which was missing or did not mark cluster {cluster} as formed"),
-        ),
-        Action::AddLearner => (false, Reason::Joining, "added to the cluster as a learner".into()),
-        Action::Archive(ArchiveReason::Corrupt) => (true, Reason::CorruptDataSetAside, why.to_owned()),
-        Action::Archive(ArchiveReason::LostWal) => (true, Reason::DataSetAside, why.to_owned()),
+        Action::RepublishBirth { cluster } => {
+            let note =
+                format!("restored the birth record, which was missing or did not mark cluster {cluster} as formed");
+            SeatEvent::warning(seat, Reason::BirthRecordRestored, note)
+        }
+        Action::AddLearner => SeatEvent::normal(seat, Reason::Joining, "added to the cluster as a learner"),
+        Action::Archive(ArchiveReason::Corrupt) => SeatEvent::warning(seat, Reason::CorruptDataSetAside, why),
+        Action::Archive(ArchiveReason::LostWal) => SeatEvent::warning(seat, Reason::DataSetAside, why),
         Action::Archive(ArchiveReason::Removed | ArchiveReason::Superseded)
-        | Action::Rollback(RollbackStep::Replace) => (false, Reason::DataSetAside, why.to_owned()),
-        Action::Tombstone => (
-            false,
-            Reason::Left,
-            "left the cluster because its seat is not wanted".into(),
-        ),
-        Action::Remove { member } => return event_of_removal(*member, observed),
+        | Action::Rollback(RollbackStep::Replace) => SeatEvent::normal(seat, Reason::DataSetAside, why),
+        Action::Tombstone => SeatEvent::normal(seat, Reason::Left, "left the cluster because its seat is not wanted"),
+        Action::Remove { member } => event_of_removal(*member, observed)?,
         // The promoted seat reports its own promotion. The other steps are routine.
         _ => return None,
-    };
-    Some(SeatEvent {
-        warning,
-        reason,
-        note,
-        seat: observed.me.seat,
-        member: None,
     })
 }
 
 /// The Event of a transfer away from a slow disk. Such transfers have their own rate limit.
 pub(crate) fn slow_leader_replaced(seat: Seat, latency: Duration, to: &str) -> SeatEvent {
     let millis = latency.as_millis();
-    SeatEvent {
-        warning: true,
-        reason: Reason::SlowLeaderReplaced,
-        note: format!(
-            "transferred leadership to {to} because its own disk is slow: an fsync takes {millis} ms or more"
-        ),
-        seat,
-        member: None,
-    }
+    let note =
+        format!("transferred leadership to {to} because its own disk is slow: an fsync takes {millis} ms or more");
+    SeatEvent::warning(seat, Reason::SlowLeaderReplaced, note)
 }
 
 /// The Event of a sick member's restart. Such restarts have their own backoff.
 pub(crate) fn sick_member_restarted(seat: Seat, unserved: Duration, disk_hangs: bool) -> SeatEvent {
-    let (seconds, cause) = (unserved.as_secs(), if disk_hangs { " and its disk hangs" } else { "" });
-    SeatEvent {
-        warning: true,
-        reason: Reason::SickMemberRestarted,
-        note: format!(
-            "the member has not served for {seconds} s{cause}, while a quorum of the other voters serves; \
-             restarting etcd so that its clients reconnect"
-        ),
-        seat,
-        member: None,
-    }
+    let seconds = unserved.as_secs();
+    let cause = if disk_hangs { " and its disk hangs" } else { "" };
+    let note = format!(
+        "the member has not served for {seconds} s{cause}, while a quorum of the other voters serves; \
+         restarting etcd so that its clients reconnect"
+    );
+    SeatEvent::warning(seat, Reason::SickMemberRestarted, note)
 }
 
 /// The Event of an early compaction that has `kept` this much history. It is a warning if that is below the minimum.
 pub(crate) fn history_shortened(seat: Seat, kept: Duration, warning: bool) -> SeatEvent {
     let seconds = kept.as_secs();
+    let note = format!("compacted early to stay within the space quota; about {seconds} s of history are left");
     SeatEvent {
         warning,
-        reason: Reason::HistoryShortened,
-        note: format!("compacted early to stay within the space quota; about {seconds} s of history are left"),
-        seat,
-        member: None,
+        ..SeatEvent::normal(seat, Reason::HistoryShortened, note)
     }
 }
 
 /// The Event for a root password that is unusable or that etcd rejects.
 pub(crate) fn authentication_unsettled(seat: Seat, why: &str) -> SeatEvent {
-    SeatEvent {
-        warning: true,
-        reason: Reason::AuthenticationUnsettled,
-        note: why.to_owned(),
-        seat,
-        member: None,
-    }
+    SeatEvent::warning(seat, Reason::AuthenticationUnsettled, why)
 }
 
 /// The Event for a member whose data is not that of a majority.
 pub(crate) fn members_differ(seat: Seat, note: String) -> SeatEvent {
-    SeatEvent {
-        warning: true,
-        reason: Reason::MembersDiffer,
-        note,
-        seat,
-        member: None,
-    }
+    SeatEvent::warning(seat, Reason::MembersDiffer, note)
 }
 
 /// The Event for such a member's data, which is now in `directory`.
 pub(crate) fn other_data_set_aside(seat: Seat, why: &str, directory: &Path) -> SeatEvent {
-    SeatEvent {
-        warning: true,
-        reason: Reason::DataSetAside,
-        note: format!(
-            "{why}; the old data, with the writes that only it had, is in {}",
-            directory.display()
-        ),
-        seat,
-        member: None,
-    }
+    let directory = directory.display();
+    let note = format!("{why}; the old data, with the writes that only it had, is in {directory}");
+    SeatEvent::warning(seat, Reason::DataSetAside, note)
 }
 
 /// The Event for a mounted certificate that does not verify.
 pub(crate) fn certificate_unusable(seat: Seat, why: &str) -> SeatEvent {
-    SeatEvent {
-        warning: true,
-        reason: Reason::CertificateUnusable,
-        note: why.to_owned(),
-        seat,
-        member: None,
-    }
+    SeatEvent::warning(seat, Reason::CertificateUnusable, why)
 }
 
 /// The Event for a full database that the agents cannot free, with the `cause` of that.
 pub(crate) fn database_full(seat: Seat, cause: &str) -> SeatEvent {
-    SeatEvent {
-        warning: true,
-        reason: Reason::DatabaseFull,
-        note: format!("the database has reached its quota, and etcd rejects writes. {cause}"),
-        seat,
-        member: None,
-    }
+    let note = format!("the database has reached its quota, and etcd rejects writes. {cause}");
+    SeatEvent::warning(seat, Reason::DatabaseFull, note)
 }
 
 fn joins_external_cluster(observed: &Observed) -> bool {

@@ -23,3 +23,22 @@ pub(crate) struct SeatEvent {
     /// The affected member, if the Event is about a removal.
     pub(crate) member: Option<MemberId>,
 }
+
+impl SeatEvent {
+    fn normal(seat: Seat, reason: Reason, note: impl Into<String>) -> Self {
+        Self {
+            warning: false,
+            reason,
+            note: note.into(),
+            seat,
+            member: None,
+        }
+    }
+
+    fn warning(seat: Seat, reason: Reason, note: impl Into<String>) -> Self {
+        Self {
+            warning: true,
+            ..Self::normal(seat, reason, note)
+        }
+    }
+}

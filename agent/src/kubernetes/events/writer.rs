@@ -68,13 +68,10 @@ async fn write(
         let event = event(&config, &seat_event);
         let attempt = || async {
             let recorder = recorder();
-            match tokio::time::timeout(ATTEMPT_TIMEOUT, recorder.publish(&event, &about)).await {
-                Ok(Ok(())) => Ok(()),
-                Ok(Err(error)) => Err(error.to_string()),
-                Err(late) => Err(late.to_string()),
-            }
+            anyhow::Ok(tokio::time::timeout(ATTEMPT_TIMEOUT, recorder.publish(&event, &about)).await??)
         };
         if let Err(error) = attempt.retry(pauses).await {
+            let error = error.to_string();
             tracing::debug!(error, reason = seat_event.reason.name(), "failed to write an Event");
         }
     }
