@@ -46,34 +46,24 @@ use process::{logs, runtime};
 /// Runs the `muster-agent` subcommand in `options`.
 pub fn run(options: Options) -> ExitCode {
     logs::install(&options.log, options.log_format);
-    logs::exit_code(start(options))
+    logs::exit_code(start(options.command))
 }
 
-fn start(options: Options) -> anyhow::Result<ExitCode> {
-    // The supervisor starts no async runtime, to save memory.
-    if matches!(options.command, Command::Serve) {
-        sidecar::supervise::supervise(&["serve-worker".into()])?;
-        return Ok(ExitCode::SUCCESS);
-    }
-    runtime::run(run_command(options.command))?
-}
-
-async fn run_command(command: Command) -> anyhow::Result<ExitCode> {
+fn start(command: Command) -> anyhow::Result<ExitCode> {
     match command {
-        Command::Serve => {}
-        Command::ServeWorker(config) => {
-            muster_http::crypto::install();
-            sidecar::run::run(*config).await?;
-        }
-        Command::CheckUpgrade(check) => {
-            muster_http::crypto::install();
-            return check.run().await;
-        }
-        Command::CheckPassword(test) => {
-            muster_http::crypto::install();
-            test.run().await?;
-        }
+        // The supervisor starts no async runtime, to save memory.
+        Command::Serve => sidecar::supervise::supervise(&["serve-worker".into()])?,
+        Command::ServeWorker(config) => run_with_tls(sidecar::run::run(*config))?,
+        Command::CheckUpgrade(check) => return run_with_tls(async move { check.run().await }),
+        Command::CheckPassword(test) => run_with_tls(async move { test.run().await })?,
         Command::Install { target } => sidecar::install::install(&target)?,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn run_with_tls<T: Send + 'static>(
+    work: impl Future<Output = anyhow::Result<T>> + Send + 'static,
+) -> anyhow::Result<T> {
+    muster_http::crypto::install();
+    runtime::run(work)?
 }

@@ -5,7 +5,6 @@
 //! and keeps etcd serving long enough for other agents to remove an unwanted member. The hook always exits by its
 //! deadline, because etcd gets SIGTERM only afterwards.
 
-use std::future::Future;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -70,15 +69,11 @@ pub(crate) enum LeaveOutcome {
 ///
 /// If the agent does not respond, `without_agent` runs. The hook then returns when that fallback finishes, a restarted
 /// agent releases the hook, or a timeout expires.
-pub(crate) async fn leave<F, Fut>(
+pub(crate) async fn leave(
     config: LeaveConfig,
     mut print_progress: impl FnMut(&str),
-    without_agent: F,
-) -> LeaveOutcome
-where
-    F: FnOnce() -> Fut,
-    Fut: Future<Output = ()>,
-{
+    without_agent: impl AsyncFnOnce(),
+) -> LeaveOutcome {
     let started = Instant::now();
     let limit = watch::Sender::new(config.deadline);
     let work = async {
@@ -90,10 +85,7 @@ where
                 answer = request_leave(&config, config.fallback_timeout, &limit, &mut print_progress) => answer,
             };
         }
-        match answer {
-            Some((left, why)) => LeaveOutcome::Done { left, why },
-            None => LeaveOutcome::WithoutAgent,
-        }
+        answer.unwrap_or(LeaveOutcome::WithoutAgent)
     };
     let mut work = std::pin::pin!(work);
     loop {
@@ -113,7 +105,7 @@ async fn request_leave(
     wait: Duration,
     limit: &watch::Sender<Duration>,
     print_progress: &mut impl FnMut(&str),
-) -> Option<(bool, String)> {
+) -> Option<LeaveOutcome> {
     let mut give_up = Instant::now() + wait;
     let mut said = String::new();
     loop {
@@ -129,7 +121,7 @@ async fn request_leave(
                     FromAgent::LeaveGrace { period } => {
                         limit.send_modify(|limit| *limit = period.saturating_sub(SHUTDOWN_TIME).max(*limit));
                     }
-                    FromAgent::LeaveDone { left, why } => return Some((left, why)),
+                    FromAgent::LeaveDone { left, why } => return Some(LeaveOutcome::Done { left, why }),
                     _ => {}
                 }
             }
