@@ -94,12 +94,9 @@ impl Etcdctl {
 
     /// Returns whether the command succeeded, and its stdout. `None` if it could not be run.
     async fn run(&self, arguments: &[&str]) -> Option<(bool, Vec<u8>)> {
-        let mut command = Command::new(&self.program);
+        let mut command = Command::from(Reader::Hook.command(&self.program));
         command.args(arguments).args(&self.settings);
         command.stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
-        for name in Reader::Hook.unwanted() {
-            command.env_remove(name);
-        }
         command.envs(root_password::etcdctl_variables());
         match command.output().await {
             Ok(output) => Some((output.status.success(), output.stdout)),

@@ -66,15 +66,12 @@ fn name(flag: &str) -> &str {
 
 /// Runs `etcd --version`. It blocks, so that the launcher cannot reap the process as an orphan.
 fn version(etcd: &Path, within: Duration) -> io::Result<MinorVersion> {
-    let mut command = Command::new(etcd);
+    let mut command = Reader::Etcd.command(etcd);
     command
         .arg("--version")
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::null());
-    for name in Reader::Etcd.unwanted() {
-        command.env_remove(name);
-    }
     let (mut child, started) = (command.spawn()?, Instant::now());
     while child.try_wait()?.is_none() {
         if started.elapsed() > within {

@@ -6,7 +6,6 @@
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
-use std::process::Command;
 
 use muster_api::protocol::image::{ETCDCTL, GUIDE};
 
@@ -20,10 +19,7 @@ pub(super) fn exec(etcd: &Path, arguments: impl Iterator<Item = OsString>) -> St
             "the etcd image has no etcdctl: set spec.image or the chart's image to an image with it ({GUIDE})"
         );
     };
-    let mut command = Command::new(&program);
-    for name in Reader::Etcdctl.unwanted() {
-        command.env_remove(name);
-    }
+    let mut command = Reader::Etcdctl.command(&program);
     // The pod template sets these too, but a webhook may have replaced them.
     for (flag, value) in etcd_image::etcdctl_tls_flags().into_iter().flatten() {
         let name = variable(flag);

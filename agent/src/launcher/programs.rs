@@ -12,6 +12,7 @@ use crate::pod::environment::Reader;
 use crate::pod::etcd_image;
 use crate::socket::protocol::{RestoreOrder, StartOrder};
 use crate::volume::copies::delete_copies;
+use crate::volume::unless_missing;
 
 /// The names of the programs that the image of `etcd` lacks.
 pub(super) fn missing(etcd: &Path) -> Vec<String> {
@@ -49,12 +50,9 @@ pub(super) fn etcdutl(etcd: &Path, restore: &RestoreOrder) -> io::Result<Command
 }
 
 fn command(program: &Path, args: &[String]) -> Command {
-    let mut command = Command::new(program);
-    command.args(args).stdin(Stdio::null()).stderr(Stdio::piped());
     // etcd also reads flags from the environment, but only the agent's arguments may configure it.
-    for name in Reader::Etcd.unwanted() {
-        command.env_remove(name);
-    }
+    let mut command = Reader::Etcd.command(program);
+    command.args(args).stdin(Stdio::null()).stderr(Stdio::piped());
     command
 }
 
@@ -92,8 +90,5 @@ fn sync_all(folder: &Path) -> io::Result<()> {
 
 /// Deletes a folder, if it exists.
 pub(super) fn remove(folder: &Path) -> io::Result<()> {
-    match fs::remove_dir_all(folder) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => Ok(()),
-    }
+    unless_missing(fs::remove_dir_all(folder))
 }

@@ -1,7 +1,7 @@
 //! HTTP GET requests within the cluster, over TLS if the cluster uses it.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use hyper::Response;
@@ -11,27 +11,7 @@ use tokio::net::TcpStream;
 
 use crate::net::http_get::{HttpConnection, send_get};
 use crate::pod::certificates::Certificates;
-
-/// Like [`http_get`](crate::net::http_get::http_get), but over TLS if the cluster uses it.
-///
-/// # Errors
-/// As for `http_get`, or the server's certificate does not belong to this cluster.
-pub(crate) async fn secure_get(
-    certificates: &Certificates,
-    host: &str,
-    path: &str,
-    within: Duration,
-) -> anyhow::Result<Response<Bytes>> {
-    let work = async {
-        send_get(
-            &mut HttpConnection::open(connect(certificates, host).await?).await?,
-            host,
-            path,
-        )
-        .await
-    };
-    tokio::time::timeout(within, work).await?
-}
+use crate::process::runtime::lock;
 
 /// A pool of idle connections. A TLS handshake costs more than a request, and a joining or leaving agent polls all
 /// others 10 times per second. The server closes connections after a few seconds.
@@ -41,10 +21,10 @@ pub(crate) struct ConnectionPool {
 }
 
 impl ConnectionPool {
-    /// Like [`secure_get`], but reuses an idle connection if possible.
+    /// Like [`http_get`](crate::net::http_get::http_get), but over TLS if the cluster uses it. Reuses an idle connection if possible.
     ///
     /// # Errors
-    /// As for [`secure_get`].
+    /// As for `http_get`, or the server's certificate does not belong to this cluster.
     pub(crate) async fn get(
         &self,
         certificates: &Certificates,
@@ -69,17 +49,13 @@ impl ConnectionPool {
 
     /// Removes a connection from the pool, so that it is not shared and is dropped if its request fails.
     fn take(&self, host: &str) -> Option<HttpConnection> {
-        self.idle().remove(host).filter(HttpConnection::is_ready)
+        lock(&self.idle).remove(host).filter(HttpConnection::is_ready)
     }
 
     fn keep(&self, host: &str, connection: HttpConnection) {
-        let mut idle = self.idle();
+        let mut idle = lock(&self.idle);
         idle.retain(|_, connection| !connection.is_closed());
         idle.insert(host.to_owned(), connection);
-    }
-
-    fn idle(&self) -> MutexGuard<'_, BTreeMap<String, HttpConnection>> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

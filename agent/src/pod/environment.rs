@@ -1,5 +1,8 @@
 //! The variables of etcd's container that etcd, `etcdutl` and `etcdctl` do not inherit.
 
+use std::path::Path;
+use std::process::Command;
+
 use muster_api::protocol::environment::{KEEP, is_etcd_flag, is_proxy, is_tool_flag};
 
 /// A program that is started in etcd's container.
@@ -14,8 +17,17 @@ pub(crate) enum Reader {
 }
 
 impl Reader {
+    /// A command that runs `program` without the variables that it must not get.
+    pub(crate) fn command(self, program: &Path) -> Command {
+        let mut command = Command::new(program);
+        for name in self.unwanted() {
+            command.env_remove(name);
+        }
+        command
+    }
+
     /// The names of this process's variables that the program must not get, in order.
-    pub(crate) fn unwanted(self) -> Vec<String> {
+    fn unwanted(self) -> Vec<String> {
         let keep = std::env::var(KEEP).unwrap_or_default();
         let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
         let mut names: Vec<String> = names.filter(|name| self.drops(name, &keep)).collect();

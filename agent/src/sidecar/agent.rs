@@ -60,7 +60,7 @@ impl Agent {
         wording::set_installer(self.ctx.workload.settings().installer);
         self.observer.observe(&mut self.member, needs).await;
         self.member.observed.disk_hangs = self.sickness.disk_hangs();
-        self.member.observed.misses_a_voter = !self.maintenance.unreachable_members().is_empty();
+        self.member.observed.misses_a_voter = !self.maintenance.reach.unreachable().is_empty();
         self.maintenance.check_data(&mut self.member);
     }
 
@@ -130,7 +130,7 @@ impl Agent {
     pub(super) async fn add_hook(&mut self, hook: LeaveRequest) {
         let status = self.member.observed.local.fresh(self.ctx.now());
         if status.is_some_and(|status| status.leader.is_some() && !status.learner) {
-            self.maintenance.prepare_next_pod().await;
+            self.maintenance.password.prepare_next_pod().await;
         }
         self.member.hooks.push(hook);
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use muster_api::protocol::names::{CLIENT_PORT, Names};
+use muster_api::protocol::names::{CLIENT_PORT, METRICS_PORT, Names};
 use muster_api::protocol::transport::PeerListener;
 use muster_api::protocol::workload::AuthWish;
 use muster_membership::{Me, PlannedRestart, RestartStage, Seat, Time};
@@ -11,6 +11,7 @@ use tokio::sync::watch;
 
 use crate::etcd::{Etcd, PendingRequests, is_disk_full};
 use crate::kubernetes::{BirthStore, Kubernetes, PeerAddress, WatchedRecord, WorkloadReader};
+use crate::net::pod_metrics::MetricsPage;
 use crate::pod::config::Config;
 use crate::pod::root_password::read_password;
 use crate::socket::server::LauncherHandle;
@@ -138,6 +139,11 @@ impl Context {
             "127.0.0.1"
         };
         format!("{host}:{port}")
+    }
+
+    /// Scrapes the local etcd's metrics.
+    pub(crate) async fn etcd_metrics(&self, within: Duration) -> anyhow::Result<MetricsPage> {
+        MetricsPage::at(&self.local_host(METRICS_PORT), within).await
     }
 
     /// The image and the extra options that etcd is started with.

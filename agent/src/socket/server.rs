@@ -4,18 +4,19 @@ use std::fs;
 use std::io;
 use std::os::unix::fs::{FileTypeExt, PermissionsExt};
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::net::unix::OwnedWriteHalf;
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot, watch};
-use tokio::task::{AbortHandle, JoinSet};
+use tokio::task::JoinSet;
 
 use super::protocol::{
     self, Activity, Exit, FromAgent, HEARTBEAT_INTERVAL, LaunchId, Lines, Lock, PrepareOrder, Preparer, StartOrder,
     StopManner, ToAgent,
 };
+use crate::process::runtime::lock;
 
 /// The launcher's last reported state. It is kept while the launcher is disconnected.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -77,7 +78,7 @@ pub(crate) struct AgentSocket {
     pub(crate) leaves: mpsc::UnboundedReceiver<LeaveRequest>,
     /// Requests from `muster-launcher defrag`.
     pub(crate) defrag_requests: mpsc::UnboundedReceiver<DefragRequest>,
-    accepting: AbortHandle,
+    _accepting: JoinSet<()>,
 }
 
 /// A request to defragment the local member, as the channel for its result.
@@ -90,23 +91,12 @@ struct Inboxes {
     defrag: mpsc::UnboundedSender<DefragRequest>,
 }
 
-impl Drop for AgentSocket {
-    fn drop(&mut self) {
-        self.accepting.abort();
-    }
-}
-
 /// Reads the launcher's state and sends it orders.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct LauncherHandle {
-    shared: Arc<Shared>,
-}
-
-#[derive(Debug)]
-struct Shared {
     state: watch::Sender<LauncherState>,
     /// The channel to the launcher that connected last.
-    link: Mutex<Option<mpsc::UnboundedSender<FromAgent>>>,
+    link: Arc<Mutex<Option<mpsc::UnboundedSender<FromAgent>>>>,
 }
 
 /// Listens on `path`, and replaces a stale socket there. Needs a running tokio runtime.
@@ -114,95 +104,58 @@ pub(crate) fn listen(path: &Path) -> io::Result<AgentSocket> {
     remove_stale(path)?;
     let listener = UnixListener::bind(path)?;
     fs::set_permissions(path, fs::Permissions::from_mode(0o660))?;
-    let shared = Arc::new(Shared {
-        state: watch::Sender::new(LauncherState::default()),
-        link: Mutex::new(None),
-    });
+    let launcher = LauncherHandle::default();
     let (leave, leaves) = mpsc::unbounded_channel();
     let (defrag, defrag_requests) = mpsc::unbounded_channel();
-    let accepting = tokio::spawn(accept(listener, shared.clone(), Inboxes { leave, defrag })).abort_handle();
     Ok(AgentSocket {
-        launcher: LauncherHandle { shared },
+        _accepting: JoinSet::from_iter([accept(listener, launcher.clone(), Inboxes { leave, defrag })]),
+        launcher,
         leaves,
         defrag_requests,
-        accepting,
     })
 }
 
 impl LauncherHandle {
     pub(crate) fn state(&self) -> LauncherState {
-        self.shared.state.borrow().clone()
+        self.state.borrow().clone()
     }
 
     /// Subscribes to changes of the launcher's state.
     pub(crate) fn watch(&self) -> watch::Receiver<LauncherState> {
-        self.shared.state.subscribe()
+        self.state.subscribe()
     }
 
     /// Orders the start of etcd. The phase is [`LauncherPhase::Starting`] at once, so that no plan is sent twice.
     pub(crate) fn send_start(&self, order: StartOrder) -> Result<(), NotConnected> {
         let plan = order.plan;
-        self.shared.order(FromAgent::Start(order), |state| {
+        self.order(FromAgent::Start(order), |state| {
             state.phase = LauncherPhase::Starting { plan }
         })
     }
 
     /// Orders a preparation, which counts as running at once.
     pub(crate) fn send_prepare(&self, order: PrepareOrder) -> Result<(), NotConnected> {
-        self.shared
-            .order(FromAgent::Prepare(order), |state| state.preparer = Preparer::Running)
-    }
-
-    /// Stops etcd. The launcher then requests a plan.
-    pub(crate) fn send_end(&self) -> Result<(), NotConnected> {
-        self.shared.send(FromAgent::End)
+        self.order(FromAgent::Prepare(order), |state| state.preparer = Preparer::Running)
     }
 
     /// Starts or stops failing the readiness probe of the etcd container.
     pub(crate) fn send_drain(&self, drain: bool) -> Result<(), NotConnected> {
-        self.shared
-            .order(FromAgent::Drain { drain }, |state| state.draining = drain)
+        self.order(FromAgent::Drain { drain }, |state| state.draining = drain)
     }
 
     /// Starts or stops keeping the pod ready while etcd does not serve.
     pub(crate) fn send_keep_ready(&self, keep: bool) -> Result<(), NotConnected> {
-        self.shared
-            .order(FromAgent::KeepReady { keep }, |state| state.keeps_ready = Some(keep))
-    }
-
-    /// Fails the readiness probe for some seconds, and then until etcd reports ready.
-    pub(crate) fn send_withdraw(&self) -> Result<(), NotConnected> {
-        self.shared.send(FromAgent::Withdraw)
-    }
-
-    /// Lets the pod turn ready with the etcd of this plan.
-    pub(crate) fn send_admit(&self, plan: u64) -> Result<(), NotConnected> {
-        self.shared.send(FromAgent::Admit { plan })
+        self.order(FromAgent::KeepReady { keep }, |state| state.keeps_ready = Some(keep))
     }
 
     /// Stops the etcd of this plan. The launcher then requests a plan.
     pub(crate) fn send_restart(&self, plan: u64, manner: StopManner) -> Result<(), NotConnected> {
-        self.shared.send(FromAgent::Restart { plan, manner })
+        self.send(FromAgent::Restart { plan, manner })
     }
 
-    /// Notifies the launcher that etcd is about to exit because its member is being removed.
-    pub(crate) fn send_leaving(&self) -> Result<(), NotConnected> {
-        self.shared.send(FromAgent::Leaving)
-    }
-
-    /// Stops etcd, and then the launcher.
-    pub(crate) fn send_stop(&self) -> Result<(), NotConnected> {
-        self.shared.send(FromAgent::Stop)
-    }
-}
-
-impl Shared {
-    fn link(&self) -> MutexGuard<'_, Option<mpsc::UnboundedSender<FromAgent>>> {
-        self.link.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn send(&self, message: FromAgent) -> Result<(), NotConnected> {
-        let link = self.link();
+    /// Sends an order that has no method above, because it changes nothing in [`LauncherState`] by itself.
+    pub(crate) fn send(&self, message: FromAgent) -> Result<(), NotConnected> {
+        let link = lock(&self.link);
         link.as_ref()
             .and_then(|link| link.send(message).ok())
             .ok_or(NotConnected)
@@ -218,7 +171,8 @@ impl Shared {
 
     /// True if `link` belongs to the launcher that connected last.
     fn is_current(&self, link: &mpsc::UnboundedSender<FromAgent>) -> bool {
-        self.link().as_ref().is_some_and(|current| current.same_channel(link))
+        let current = lock(&self.link);
+        current.as_ref().is_some_and(|current| current.same_channel(link))
     }
 }
 
@@ -232,13 +186,13 @@ fn remove_stale(path: &Path) -> io::Result<()> {
     }
 }
 
-async fn accept(listener: UnixListener, shared: Arc<Shared>, inboxes: Inboxes) {
+async fn accept(listener: UnixListener, launcher: LauncherHandle, inboxes: Inboxes) {
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
             accepted = listener.accept() => match accepted {
                 Ok((stream, _)) => {
-                    connections.spawn(serve(stream, shared.clone(), inboxes.clone()));
+                    connections.spawn(serve(stream, launcher.clone(), inboxes.clone()));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection on the agent's socket");
@@ -250,34 +204,34 @@ async fn accept(listener: UnixListener, shared: Arc<Shared>, inboxes: Inboxes) {
     }
 }
 
-async fn serve(stream: UnixStream, shared: Arc<Shared>, inboxes: Inboxes) {
+async fn serve(stream: UnixStream, launcher: LauncherHandle, inboxes: Inboxes) {
     let (from, to) = stream.into_split();
     let mut lines = Lines::new(from);
     match lines.next().await {
-        Some(hello @ ToAgent::Hello { .. }) => serve_launcher(hello, lines, to, &shared).await,
+        Some(hello @ ToAgent::Hello { .. }) => serve_launcher(hello, lines, to, &launcher).await,
         Some(ToAgent::Leave {}) => serve_leave(lines, to, &inboxes.leave).await,
         Some(ToAgent::Defragment {}) => serve_defrag(to, &inboxes.defrag).await,
         _ => {}
     }
 }
 
-async fn serve_launcher(hello: ToAgent, mut lines: Lines, mut to: OwnedWriteHalf, shared: &Shared) {
+async fn serve_launcher(hello: ToAgent, mut lines: Lines, mut to: OwnedWriteHalf, launcher: &LauncherHandle) {
     let (link, mut orders) = mpsc::unbounded_channel();
-    *shared.link() = Some(link.clone());
-    shared.state.send_modify(|state| apply_message(state, hello));
+    *lock(&launcher.link) = Some(link.clone());
+    launcher.state.send_modify(|state| apply_message(state, hello));
     loop {
         tokio::select! {
             message = lines.next() => {
                 let Some(message) = message else { break };
                 // A newer connection has replaced this one.
-                if !shared.is_current(&link) {
+                if !launcher.is_current(&link) {
                     return;
                 }
                 if let ToAgent::Exited(exit) = &message {
                     // Use the channel, so that messages stay in order.
                     _ = link.send(FromAgent::Noted { plan: exit.plan });
                 }
-                shared.state.send_modify(|state| apply_message(state, message));
+                launcher.state.send_modify(|state| apply_message(state, message));
             }
             Some(order) = orders.recv() => {
                 if protocol::send(&mut to, &order).await.is_err() {
@@ -286,9 +240,9 @@ async fn serve_launcher(hello: ToAgent, mut lines: Lines, mut to: OwnedWriteHalf
             }
         }
     }
-    if shared.is_current(&link) {
-        *shared.link() = None;
-        shared.state.send_modify(|state| state.connected = false);
+    if launcher.is_current(&link) {
+        *lock(&launcher.link) = None;
+        launcher.state.send_modify(|state| state.connected = false);
     }
 }
 

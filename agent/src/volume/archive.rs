@@ -141,37 +141,47 @@ fn move_data(volume: &Volume, target: &Path, line: &str) -> Result<()> {
     sync_dir(&volume.root)
 }
 
-/// Deletes all but the newest archive of a WAL without a commit. They contain no acknowledged writes, and repeated
-/// early start failures would fill the disk with them.
-pub(crate) fn prune_unborn(root: &Path) -> Result<()> {
-    let mut all = list(root)?;
-    all.retain(|archive| archive.name.ends_with("-unborn"));
-    all.pop();
-    for archive in all {
-        delete(root, &archive, "it has no acknowledged writes")?;
-    }
-    Ok(())
-}
-
-/// Deletes all archives but the newest one and the newest complete copy, and those too while the disk is nearly full. Incomplete
-/// data goes first. Returns the deleted names.
-pub(crate) fn prune(root: &Path, min_free: MinFree) -> Result<Vec<String>> {
-    let mut all = deletable(root)?;
-    let stay = [all.last(), all.iter().rfind(|archive| archive.is_copy())].map(|found| Some(found?.number));
-    let stays = |archive: &Archived| stay.contains(&Some(archive.number));
-    all.sort_by_key(|archive| (stays(archive), archive.is_copy(), archive.number));
-    let mut deleted = Vec::new();
-    for archive in all {
-        if !stays(&archive) {
-            delete(root, &archive, "there is a newer one")?;
-        } else if nearly_full(root, min_free, 0)? {
-            delete(root, &archive, "the volume is nearly full")?;
-        } else {
-            break;
+impl Volume {
+    /// Deletes all but the newest archive of a WAL without a commit. They contain no acknowledged writes, and repeated
+    /// early start failures would fill the disk with them.
+    pub(crate) fn prune_unborn(&self) -> Result<()> {
+        let mut all = list(&self.root)?;
+        all.retain(|archive| archive.name.ends_with("-unborn"));
+        all.pop();
+        for archive in all {
+            delete(&self.root, &archive, "it has no acknowledged writes")?;
         }
-        deleted.push(archive.name);
+        Ok(())
     }
-    Ok(deleted)
+
+    /// Deletes all archives but the newest one and the newest complete copy, and those too while the disk is nearly full. Incomplete
+    /// data goes first. Returns the deleted names.
+    ///
+    /// Call this only when the volume's member is a voter.
+    pub(crate) fn prune(&self, min_free: MinFree) -> Result<Vec<String>> {
+        let root = &self.root;
+        let mut all = deletable(root)?;
+        let stay = [all.last(), all.iter().rfind(|archive| archive.is_copy())].map(|found| Some(found?.number));
+        let stays = |archive: &Archived| stay.contains(&Some(archive.number));
+        all.sort_by_key(|archive| (stays(archive), archive.is_copy(), archive.number));
+        let mut deleted = Vec::new();
+        for archive in all {
+            if !stays(&archive) {
+                delete(root, &archive, "there is a newer one")?;
+            } else if nearly_full(root, min_free, 0)? {
+                delete(root, &archive, "the volume is nearly full")?;
+            } else {
+                break;
+            }
+            deleted.push(archive.name);
+        }
+        Ok(deleted)
+    }
+
+    /// True if the disk is nearly full and there are deletable archives.
+    pub(crate) fn needs_pruning(&self, min_free: MinFree) -> Result<bool> {
+        Ok(nearly_full(&self.root, min_free, 0)? && !deletable(&self.root)?.is_empty())
+    }
 }
 
 /// Deletes archives until a joining member's database fits. The target is free space of 1.5 times `database` bytes or
@@ -239,11 +249,6 @@ pub(super) fn nearly_full(root: &Path, min_free: MinFree, more: u64) -> Result<b
     let free = disk.f_bavail.saturating_mul(disk.f_frsize).saturating_sub(more);
     let size = u128::from(disk.f_blocks) * u128::from(disk.f_frsize);
     Ok(u128::from(free) * 100 < size * u128::from(min_free.percent) && free < min_free.bytes)
-}
-
-/// True if the disk is nearly full and there are deletable archives.
-pub(crate) fn should_prune(root: &Path, min_free: MinFree) -> Result<bool> {
-    Ok(nearly_full(root, min_free, 0)? && !deletable(root)?.is_empty())
 }
 
 /// The archives, oldest first, without the data from before the last rollback.

@@ -17,7 +17,7 @@ use super::{Result, VolumeError, sync_dir};
 const HELD: &str = "heldForRollback";
 
 /// The content of the identity file.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct VolumeIdentity {
     /// A random UUID that identifies this lifetime of the seat's storage.
@@ -33,7 +33,7 @@ pub(crate) struct VolumeIdentity {
     pub(crate) home: Option<Home>,
     /// The member that was added for this volume, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) join: Option<JoinRecord>,
+    pub(crate) join: Option<MemberRecord>,
     /// True until the member is seen as a voter.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) learner: bool,
@@ -64,9 +64,9 @@ pub(crate) struct VolumeIdentity {
     /// The ID of the member's cluster, if that has its own key for login tokens.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) own_token_key: Option<HexId>,
-    /// The member on this volume was removed from its cluster.
+    /// The member on this volume was removed from its cluster, and so never runs again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) tombstone: Option<Tombstone>,
+    pub(crate) tombstone: Option<MemberRecord>,
     /// The image and flags with which etcd last served.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_good: Option<LastGood>,
@@ -97,10 +97,10 @@ pub(crate) struct Home {
     pub(crate) cluster: String,
 }
 
-/// A member that was added to a cluster for a volume.
+/// A member that was added for a volume, or removed, and its cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct JoinRecord {
+pub(crate) struct MemberRecord {
     /// The ID that the cluster gave the member.
     pub(crate) member_id: HexId,
     pub(crate) cluster_id: HexId,
@@ -112,16 +112,6 @@ pub(crate) struct JoinRecord {
 pub(crate) struct FoundingClaim {
     pub(crate) token: String,
     /// The cluster ID that is derived from the token.
-    pub(crate) cluster_id: HexId,
-}
-
-/// A member that was removed from its cluster, and so never runs again.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct Tombstone {
-    /// The member that was removed.
-    pub(crate) member_id: HexId,
-    /// The cluster that removed it.
     pub(crate) cluster_id: HexId,
 }
 
@@ -163,27 +153,9 @@ impl VolumeIdentity {
     pub(crate) fn new(volume: String, pod: &str, home: Option<Home>) -> Self {
         Self {
             volume,
-            former_name: None,
             pod: pod.to_owned(),
             home,
-            join: None,
-            learner: false,
-            join_attempts: 0,
-            learner_places: None,
-            storage_version: None,
-            log_without_3_5_from: None,
-            wal_seen: false,
-            claim: None,
-            restored_from: None,
-            own_token_key: None,
-            tombstone: None,
-            last_good: None,
-            discarded_corrupt: false,
-            foreign: false,
-            held: false,
-            beside_others: false,
-            archiving: None,
-            unknown: BTreeMap::new(),
+            ..Self::default()
         }
     }
 }

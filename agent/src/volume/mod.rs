@@ -37,13 +37,14 @@ mod tests;
 pub(crate) mod usage;
 pub mod wal;
 
+use std::io;
 use std::path::{Path, PathBuf};
 
 use muster_api::reasons::cure::{Cure, Site};
 
-pub(crate) use archive::{Archiving, MIN_FREE, MinFree};
+pub(crate) use archive::{Archiving, MIN_FREE};
 pub use error::{Result, VolumeError};
-pub(crate) use identity::{FoundingClaim, Home, JoinRecord, LastGood, Tombstone, VolumeIdentity, uuid_v4};
+pub(crate) use identity::{FoundingClaim, Home, LastGood, MemberRecord, VolumeIdentity, uuid_v4};
 pub(crate) use lock::VolumeLock;
 pub(crate) use snapshot::{source_file, source_of};
 pub(crate) use wal::Metadata;
@@ -97,9 +98,7 @@ impl Volume {
                 identity
             }
         };
-        let mut volume = Self { root, identity };
-        volume.finish_archiving()?;
-        Ok(volume)
+        Self { root, identity }.with_archiving_finished()
     }
 
     /// Adopts a volume from another seat, cluster or tool. Its data is kept, but may only be used to bootstrap a new
@@ -127,9 +126,7 @@ impl Volume {
             ..VolumeIdentity::new(name, pod, Some(home))
         };
         identity::write(&root, &identity)?;
-        let mut volume = Self { root, identity };
-        volume.finish_archiving()?;
-        Ok(volume)
+        Self { root, identity }.with_archiving_finished()
     }
 
     /// etcd's data directory, whether it exists or not.
@@ -202,18 +199,6 @@ impl Volume {
         self.identity.archiving.is_some()
     }
 
-    /// Deletes all but the newest archive of a WAL without a commit.
-    pub(crate) fn prune_unborn(&self) -> Result<()> {
-        archive::prune_unborn(&self.root)
-    }
-
-    /// Deletes the older archives, and the newest too while free space is below `min_free`. Returns their names.
-    ///
-    /// Call this only when the volume's member is a voter.
-    pub(crate) fn prune(&self, min_free: MinFree) -> Result<Vec<String>> {
-        archive::prune(&self.root, min_free)
-    }
-
     /// Deletes older archives until a database of `database` bytes fits, and returns their names.
     ///
     /// Call this before etcd starts to join. The newest complete copy and the newest archive that is not a learner's
@@ -222,13 +207,9 @@ impl Volume {
         archive::make_room(&self.root, database, archive::free)
     }
 
-    /// True if free space is below `min_free` and there are deletable archives.
-    pub(crate) fn needs_pruning(&self, min_free: MinFree) -> Result<bool> {
-        archive::should_prune(&self.root, min_free)
-    }
-
-    fn finish_archiving(&mut self) -> Result<()> {
-        archive::finish(self).map(drop)
+    fn with_archiving_finished(mut self) -> Result<Self> {
+        archive::finish(&mut self)?;
+        Ok(self)
     }
 }
 
@@ -237,6 +218,14 @@ fn describe_seat(pod: &str, home: Option<&Home>) -> String {
     match home {
         Some(Home { namespace, cluster }) => format!("pod {pod} of cluster {cluster} in namespace {namespace}"),
         None => format!("pod {pod}"),
+    }
+}
+
+/// Treats the deletion of something that does not exist as a success.
+pub(crate) fn unless_missing(deleted: io::Result<()>) -> io::Result<()> {
+    match deleted {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        deleted => deleted,
     }
 }
 

@@ -11,13 +11,12 @@
 //! `{which}` is a digest of the bootstrap claim's token and the requested snapshot, so leftovers of another bootstrap
 //! are ignored.
 
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use muster_api::digest;
 use muster_api::protocol::snapshot_source::SnapshotSource;
 
-use super::{Archiving, Result, Volume, VolumeError, archive, database, sync_dir};
+use super::{Archiving, Result, Volume, VolumeError, archive, database, sync_dir, unless_missing};
 
 const PREFIX: &str = "snapshot-";
 
@@ -83,12 +82,7 @@ impl Volume {
         let database = self.database();
         // On a retry, the database may already be linked and archived.
         if database.exists() {
-            match std::fs::remove_file(file) {
-                Err(error) if error.kind() != ErrorKind::NotFound => {
-                    return Err(VolumeError::io("delete", file)(error));
-                }
-                _ => {}
-            }
+            unless_missing(std::fs::remove_file(file)).map_err(VolumeError::io("delete", file))?;
             // Not every file system supports hard links.
             let copy = |_| std::fs::copy(&database, file).and_then(|_| std::fs::File::open(file)?.sync_all());
             let kept = std::fs::hard_link(&database, file).or_else(copy);
@@ -110,10 +104,7 @@ impl Volume {
             }
         }
         let made = self.restored();
-        match std::fs::remove_dir_all(&made) {
-            Err(error) if error.kind() != ErrorKind::NotFound => Err(VolumeError::io("delete", &made)(error)),
-            _ => Ok(()),
-        }
+        unless_missing(std::fs::remove_dir_all(&made)).map_err(VolumeError::io("delete", &made))
     }
 }
 

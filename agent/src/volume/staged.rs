@@ -10,14 +10,14 @@
 //! ```
 
 use std::fs;
-use std::io::{ErrorKind, Write as _};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use muster_api::protocol::snapshot_source::SnapshotSource;
 use serde::{Deserialize, Serialize};
 
 use super::identity::write_atomically;
-use super::{Archiving, Result, Volume, VolumeError, archive, source_file, source_of, sync_dir};
+use super::{Archiving, Result, Volume, VolumeError, archive, source_file, source_of, sync_dir, unless_missing};
 
 /// Free bytes that staging leaves to etcd: for the WAL files of the old and the new cluster, and for the database to grow.
 const RESERVE: u64 = 256 << 20;
@@ -122,10 +122,7 @@ impl Volume {
     /// Deletes whatever is staged. An upload that is under way fails.
     pub(crate) fn discard_staged(&self) -> Result<()> {
         let folder = self.staging();
-        match fs::remove_dir_all(&folder) {
-            Err(error) if error.kind() != ErrorKind::NotFound => Err(VolumeError::io("delete", &folder)(error)),
-            _ => Ok(()),
-        }
+        unless_missing(fs::remove_dir_all(&folder)).map_err(VolumeError::io("delete", &folder))
     }
 
     /// Moves the snapshot of the request `id` to `file`, from which the claimed cluster starts, and archives etcd's data.
@@ -186,7 +183,8 @@ mod tests {
     use muster_api::HexId;
 
     use super::*;
-    use crate::volume::{FoundingClaim, Home, MinFree};
+    use crate::volume::archive::MinFree;
+    use crate::volume::{FoundingClaim, Home};
 
     fn open(root: &Path) -> Volume {
         let home = Home {

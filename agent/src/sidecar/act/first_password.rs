@@ -33,10 +33,7 @@ impl Executor {
     /// Gives root that password in the database that a recovery has kept. It is changed in a copy, because the file is also the
     /// archive's.
     pub(super) fn set_recovered_password(&self, member: &LocalMember, options: &[String]) -> anyhow::Result<()> {
-        let source = member
-            .volume
-            .as_ref()
-            .and_then(|volume| volume.identity().restored_from.as_ref());
+        let source = member.identity().and_then(|identity| identity.restored_from.as_ref());
         if !source.is_some_and(SnapshotSource::is_of_volume) {
             return Ok(());
         }

@@ -33,7 +33,7 @@ impl Executor {
     /// Returns the number to start etcd with, after recording it durably. A start from existing data proceeds even if
     /// that write fails.
     pub(super) fn slots_for(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<u32> {
-        let identity = member.volume.as_ref().map(|volume| volume.identity());
+        let identity = member.identity();
         let (noted, noted_log) = identity.map_or((None, None), |id| (id.learner_places, id.log_without_3_5_from));
         let (slots, log) = match plan {
             StartPlan::New { .. } => (UNDECIDED, None),
@@ -89,7 +89,7 @@ impl Executor {
 
 /// The number on the volume. Format version 1 has none.
 fn recorded_slots(member: &LocalMember) -> Option<u32> {
-    member.volume.as_ref()?.identity().learner_places
+    member.identity()?.learner_places
 }
 
 /// The highest number that another agent reports.

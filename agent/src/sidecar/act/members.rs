@@ -10,13 +10,13 @@ use tokio::time::timeout;
 
 use super::Executor;
 use crate::etcd::{Failure, PeerAccess};
-use crate::net::secure_get::secure_get;
+use crate::net::secure_get::ConnectionPool;
 use crate::sidecar::leadership::Transfer;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;
-use crate::socket::protocol::StopManner;
+use crate::socket::protocol::{FromAgent, StopManner};
 use crate::socket::server::LauncherPhase;
-use crate::volume::JoinRecord;
+use crate::volume::MemberRecord;
 
 /// The longest that etcd takes to exit once it is signalled. The launcher kills a leaving etcd after 1 s.
 const EXIT_TIMEOUT: Duration = Duration::from_millis(1_200);
@@ -40,7 +40,7 @@ impl Executor {
         member.invalidate_list();
         let added = self.ctx.etcd.add_learner(&urls, cluster, &peer_url).await;
         let added = record_outcome(member, added)?;
-        let join = JoinRecord {
+        let join = MemberRecord {
             member_id: HexId(added.0),
             cluster_id: HexId(cluster.0),
         };
@@ -53,7 +53,7 @@ impl Executor {
     /// Changes the local member's peer URL.
     pub(super) async fn change_peer_url(&self, member: &mut LocalMember, peer_url: &str) -> anyhow::Result<()> {
         let (cluster, url) = self.change_endpoint(member)?;
-        let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
+        let own = member.last_status().map(|status| status.identity.member);
         let id = own.ok_or_else(|| anyhow::anyhow!("the local etcd has not reported its member ID"))?;
         if let Err(error) = self.others_listen_as(member, peer_url).await {
             return Err(refuse(member, format!("{error:#}")));
@@ -67,9 +67,12 @@ impl Executor {
     /// connections would hide a NetworkPolicy that blocks the port, or a rejected certificate.
     async fn others_listen_as(&self, member: &LocalMember, peer_url: &str) -> anyhow::Result<()> {
         let peer = &PeerAccess::of(&self.ctx.config.certificates, peer_url)?;
+        let connections = &ConnectionPool::default();
         let asked = member.known_addresses().into_values().map(async |address| {
             let host = format!("{}:{}", address.host, peer.port);
-            let answer = secure_get(&peer.certificates, &host, "/members", CONNECT_TIMEOUT).await;
+            let answer = connections
+                .get(&peer.certificates, &host, "/members", CONNECT_TIMEOUT)
+                .await;
             let answer =
                 answer.with_context(|| format!("cannot reach {host} with the new peer URL's scheme and port"))?;
             anyhow::ensure!(answer.status() == 200, "{host}: {}", answer.status());
@@ -89,16 +92,16 @@ impl Executor {
         let is_ending = std::mem::take(&mut self.is_stopping_etcd);
         let (cluster, url) = self.change_endpoint(member)?;
         member.invalidate_list();
-        let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
+        let own = member.last_status().map(|status| status.identity.member);
         if own == Some(id) {
             // The removal makes etcd exit. If the launcher misses this message, the container restarts once more.
-            _ = self.ctx.launcher.send_leaving();
+            _ = self.ctx.launcher.send(FromAgent::Leaving);
         }
         let removed = self.ctx.etcd.remove(&url, cluster, id).await;
         if own == Some(id) && removed.is_ok() && !is_ending {
             // A removed etcd keeps accepting writes for up to 1 s, and fails them all. The signal moves its clients to
             // other members.
-            _ = self.ctx.launcher.send_end();
+            _ = self.ctx.launcher.send(FromAgent::End);
         }
         if !matches!(removed, Err(Failure::Refused(_))) {
             self.persist_commit(&url).await;
@@ -117,7 +120,7 @@ impl Executor {
             url != self.ctx.local_url(),
             "the local etcd is the leader, and must keep running to process its removal"
         );
-        self.ctx.launcher.send_end()?;
+        self.ctx.launcher.send(FromAgent::End)?;
         self.is_stopping_etcd = true;
         self.exits_within(EXIT_TIMEOUT).await;
         Ok(())

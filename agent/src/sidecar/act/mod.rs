@@ -40,6 +40,7 @@ use super::report::Reporter;
 use super::rollback::act::roll_back;
 use crate::kubernetes::LeaderView;
 use crate::kubernetes::events::log::{event_of_step, other_data_set_aside};
+use crate::socket::protocol::FromAgent;
 use crate::volume::{FoundingClaim, database, uuid_v4};
 
 /// Executes the core's actions, and keeps the identity file up to date.
@@ -88,7 +89,7 @@ impl Executor {
             }
             // Build these first, because an action discards the readings that it was based on.
             let event = event_of_step(action, &member.observed, &decision.why);
-            let own = member.observed.local.seen.as_ref().map(|(_, s)| s.identity.member);
+            let own = member.last_status().map(|status| status.identity.member);
             let change = membership_changes::kind(action, event.as_ref().map(|event| event.reason), own);
             let log = ActionLog::of(action, &member.observed);
             let outcome = self.act(member, action, &decision.why, reporter).await;
@@ -146,7 +147,7 @@ impl Executor {
                 member.observed.birth = Reading::default();
                 Ok(self.ctx.birth.begin_recovery(&member.observed.me.volume).await?)
             }
-            Action::EndForSuccessor => Ok(self.ctx.launcher.send_end()?),
+            Action::EndForSuccessor => Ok(self.ctx.launcher.send(FromAgent::End)?),
             Action::KeepDatabase => keep_database(member, why),
             Action::Rollback(step) => roll_back(&self.ctx, member, step, why).await,
             Action::ReturnClaim { volume } => self.return_claim(member, volume).await,
@@ -201,12 +202,7 @@ impl Executor {
     async fn publish_members(&self, member: &mut LocalMember) -> anyhow::Result<()> {
         let published = std::mem::take(&mut member.observed.published).seen;
         let cluster = self.ctx.workload.cluster().borrow().clone();
-        let leader = member
-            .observed
-            .local
-            .seen
-            .as_ref()
-            .and_then(|(_, status)| status.leader);
+        let leader = member.last_status().and_then(|status| status.leader);
         let (Some((_, Some(published))), Some((_, list)), Some(cluster), Some(leader)) =
             (published, &member.observed.list.seen, cluster, leader)
         else {
@@ -290,14 +286,12 @@ impl Executor {
 
 /// Logs a failed action. Repeats of the same failure are logged at debug level.
 fn note_setback(member: &mut LocalMember, action: &Action, log: &ActionLog, error: String) {
-    let setback = Some((action.clone(), error));
-    let Some((_, error)) = &setback else { return };
     let known = member.observed.setback.as_ref().is_some_and(|(before, message)| {
         // Compare only the kind of action, because each bootstrap claim has a new token.
-        message == error && std::mem::discriminant(before) == std::mem::discriminant(action)
+        *message == error && std::mem::discriminant(before) == std::mem::discriminant(action)
     });
-    log.failed(error, known);
+    log.failed(&error, known);
     if !known {
-        member.observed.setback = setback;
+        member.observed.setback = Some((action.clone(), error));
     }
 }

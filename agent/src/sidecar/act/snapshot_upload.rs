@@ -32,7 +32,7 @@ use tokio::fs::File;
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Mutex, Notify, Semaphore};
-use tokio::task::AbortHandle;
+use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::Executor;
@@ -65,13 +65,7 @@ const MAX_CONNECTIONS: usize = 16;
 #[derive(Debug)]
 pub(crate) struct SnapshotUpload {
     expected: Arc<ExpectedSnapshot>,
-    listening: AbortHandle,
-}
-
-impl Drop for SnapshotUpload {
-    fn drop(&mut self) {
-        self.listening.abort();
-    }
+    _listening: JoinSet<()>,
 }
 
 /// The etcd that is to start from a snapshot.
@@ -166,8 +160,8 @@ impl SnapshotUpload {
             own_snapshots: OwnSnapshots::default(),
             uploaded,
         });
-        let listening = tokio::spawn(listen(listener, certificates, expected.clone())).abort_handle();
-        Ok(Self { expected, listening })
+        let _listening = JoinSet::from_iter([listen(listener, certificates, expected.clone())]);
+        Ok(Self { expected, _listening })
     }
 }
 

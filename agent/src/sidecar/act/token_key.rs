@@ -41,5 +41,5 @@ impl Executor {
 
 /// The cluster ID that the volume records.
 pub(super) fn noted(member: &LocalMember) -> Option<HexId> {
-    member.volume.as_ref()?.identity().own_token_key
+    member.identity()?.own_token_key
 }

@@ -11,7 +11,7 @@ use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::archive::archive_with;
 use crate::sidecar::member::opened;
 use crate::volume::archive::LEARNER;
-use crate::volume::{MIN_FREE, Tombstone, Volume};
+use crate::volume::{MIN_FREE, MemberRecord, Volume, VolumeIdentity};
 
 impl Executor {
     /// Records in the identity file what the running etcd has shown about its membership.
@@ -24,10 +24,7 @@ impl Executor {
     /// Records the cluster of a volume of format version 1, which does not name it. It is the cluster that lists the
     /// member under this seat's own URL, which includes the namespace.
     fn note_home(&self, member: &mut LocalMember, now: Time) {
-        let noted = member
-            .volume
-            .as_ref()
-            .is_none_or(|volume| volume.identity().home.is_some());
+        let noted = member.identity().is_none_or(|identity| identity.home.is_some());
         let (false, Some(list), Some(status)) = (noted, &member.observed.local_list, member.observed.local.fresh(now))
         else {
             return;
@@ -41,37 +38,25 @@ impl Executor {
             return;
         }
         let home = self.ctx.config.home();
-        if let Err(error) = member.update_volume(|id| id.home = Some(home)) {
-            tracing::warn!(%error, "failed to record the owning cluster on the volume");
-        }
+        record(member, "the owning cluster on the volume", |id| id.home = Some(home));
     }
 
     /// Records that the member is a voter, and the image and options of an etcd that serves, since they can open this
     /// data.
     fn note_good_start(&self, member: &mut LocalMember, now: Time) {
-        let votes = member.observed.local.fresh(now).is_some_and(|status| !status.learner);
-        let known = member.volume.as_ref().is_none_or(|volume| !volume.identity().learner);
-        if votes
-            && !known
-            && let Err(error) = member.update_volume(|id| (id.learner, id.join_attempts) = (false, 0))
-        {
-            tracing::warn!(%error, "failed to record the promotion on the volume");
+        let status = member.observed.local.fresh(now);
+        let votes = status.is_some_and(|status| !status.learner);
+        let serves = status.is_some_and(|status| status.leader.is_some());
+        if votes && member.identity().is_some_and(|identity| identity.learner) {
+            record(member, "the promotion on the volume", |id| {
+                (id.learner, id.join_attempts) = (false, 0)
+            });
         }
-        let serves = member
-            .observed
-            .local
-            .fresh(now)
-            .is_some_and(|status| status.leader.is_some());
-        let settings = self.ctx.settings();
-        let known = member
-            .volume
-            .as_ref()
-            .is_some_and(|v| v.identity().last_good.as_ref() == Some(&settings));
-        if serves
-            && !known
-            && let Err(error) = member.update_volume(|id| id.last_good = Some(settings))
-        {
-            tracing::warn!(%error, "failed to record the last working settings on the volume");
+        if serves {
+            let settings = Some(self.ctx.settings());
+            record(member, "the last working settings on the volume", |id| {
+                id.last_good = settings
+            });
         }
     }
 }
@@ -89,7 +74,7 @@ pub(crate) fn record_storage(member: &mut LocalMember, marker: Option<WalMarker>
 pub(super) fn note_tombstone(member: &mut LocalMember) -> anyhow::Result<()> {
     let wal = member.observed.disk.wal;
     member.update_volume(|id| {
-        id.tombstone = wal.map(|w| Tombstone {
+        id.tombstone = wal.map(|w| MemberRecord {
             member_id: HexId(w.member.0),
             cluster_id: HexId(w.cluster.0),
         });
@@ -144,21 +129,24 @@ fn note_full_disk(member: &mut LocalMember) {
 
 /// Records which etcd version can start with the data, because an etcd that cannot start reports nothing.
 fn note_storage_version(member: &mut LocalMember) {
-    let says = member.release.storage.or(member.release.minor());
-    let Some(says) = says.map(|version| version.to_string()) else {
-        return;
-    };
-    let noted = member.volume.as_ref().map(|volume| &volume.identity().storage_version);
-    if noted.is_some_and(|noted| noted.as_ref() != Some(&says))
-        && let Err(error) = member.update_volume(|id| id.storage_version = Some(says))
+    if let Some(version) = member.release.storage.or(member.release.minor())
+        && member.volume.is_some()
     {
-        tracing::warn!(%error, "failed to record the storage version on the volume");
+        record(member, "the storage version on the volume", |id| {
+            id.storage_version = Some(version.to_string())
+        });
     }
 }
 
 /// Records the index from which the WAL is free of etcd 3.5 entries.
 fn note_wal_marker(member: &mut LocalMember, WalMarker(from): WalMarker) {
-    if let Err(error) = member.update_volume(|id| id.log_without_3_5_from = from) {
-        tracing::warn!(%error, "failed to record on the volume whether the WAL has etcd 3.5 entries");
+    let what = "on the volume whether the WAL has etcd 3.5 entries";
+    record(member, what, |id| id.log_without_3_5_from = from);
+}
+
+/// Writes the identity file if `change` makes a difference. A failure is only logged.
+fn record(member: &mut LocalMember, what: &str, change: impl FnOnce(&mut VolumeIdentity)) {
+    if let Err(error) = member.update_volume(change) {
+        tracing::warn!(%error, "failed to record {what}");
     }
 }

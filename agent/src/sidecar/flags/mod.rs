@@ -86,27 +86,20 @@ pub(crate) fn start_flags(seat: SeatFlags<'_>, plan: &StartPlan) -> Vec<String> 
         flags.extend(USUAL_COMPACTION.map(str::to_owned));
     }
     flags.extend_from_slice(seat.options);
-    let alone = format!("{name}={peer_url}");
+    let members: Vec<_> = match plan {
+        StartPlan::Existing { initial_cluster, .. } => initial_cluster
+            .iter()
+            .map(|(name, url)| format!("{name}={url}"))
+            .collect(),
+        StartPlan::New { .. } | StartPlan::Resume => vec![format!("{name}={peer_url}")],
+    };
+    flags.push(format!("--initial-cluster={}", members.join(",")));
     match plan {
         StartPlan::New { token, .. } => flags.extend([
-            format!("--initial-cluster={alone}"),
             "--initial-cluster-state=new".into(),
             format!("--initial-cluster-token={token}"),
         ]),
-        StartPlan::Existing { initial_cluster, .. } => {
-            let members: Vec<_> = initial_cluster
-                .iter()
-                .map(|(name, url)| format!("{name}={url}"))
-                .collect();
-            flags.extend([
-                format!("--initial-cluster={}", members.join(",")),
-                "--initial-cluster-state=existing".into(),
-            ]);
-        }
-        StartPlan::Resume => flags.extend([
-            format!("--initial-cluster={alone}"),
-            "--initial-cluster-state=existing".into(),
-        ]),
+        StartPlan::Existing { .. } | StartPlan::Resume => flags.push("--initial-cluster-state=existing".into()),
     }
     flags
 }

@@ -7,13 +7,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::{Launcher, Seat};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::task::Task;
-use crate::net::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
@@ -42,7 +40,7 @@ async fn follow_snapshots(ctx: Arc<Context>, mut is_stalled: watch::Receiver<boo
     let mut handled = None;
     while is_stalled.wait_for(|is_stalled| *is_stalled).await.is_ok() {
         sleep(INTERVAL).await;
-        let Ok(page) = MetricsPage::at(&ctx.local_host(METRICS_PORT), INTERVAL).await else {
+        let Ok(page) = ctx.etcd_metrics(INTERVAL).await else {
             continue;
         };
         let epoch = Some(page.database_epoch());

@@ -18,6 +18,7 @@ use crate::pod::trust::reload::{Reload, Rotation, reload};
 use crate::pod::trust::{Cause, Unusable, find_unusable};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
+use crate::socket::protocol::FromAgent;
 
 /// The interval between checks. A finding counts at the second, because the Secrets and their files do not all change at one moment,
 /// and an agent whose own `ca.crt` was wrong needs time to see that etcd serves.
@@ -27,7 +28,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(300);
 
 /// The last two checks.
 #[derive(Debug)]
-pub(super) struct CertificateCheck {
+pub(crate) struct CertificateCheck {
     ctx: Arc<Context>,
     checked_at: Option<Time>,
     last: Option<Unusable>,
@@ -84,7 +85,7 @@ impl CertificateCheck {
         self.restart_in_turn.set(reload.is_some_and(Reload::needs_turn));
         if let Some(reload) = reload
             && !reload.needs_turn()
-            && self.ctx.launcher.send_stop().is_ok()
+            && self.ctx.launcher.send(FromAgent::Stop).is_ok()
         {
             tracing::warn!("{reload}: restarting etcd");
             self.last_reload = None;
@@ -92,7 +93,7 @@ impl CertificateCheck {
     }
 
     /// The fault and its cure, if there is one.
-    pub(super) fn problem(&self) -> Option<String> {
+    pub(crate) fn problem(&self) -> Option<String> {
         let unusable = self.confirmed.as_ref()?;
         if unusable.cause != Cause::NotLoaded {
             return Some(unusable.to_string());

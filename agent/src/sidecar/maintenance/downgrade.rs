@@ -18,7 +18,6 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::task::Task;
-use crate::etcd::Etcd;
 use crate::kubernetes::WorkloadReader;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
@@ -60,10 +59,10 @@ pub(super) struct Downgrade {
 
 impl Downgrade {
     /// Starts the task.
-    pub(super) fn start(ctx: &Context) -> Self {
+    pub(super) fn start(ctx: &Arc<Context>) -> Self {
         Self {
             workload: ctx.workload.clone(),
-            task: Task::spawn(|step| send_steps(ctx.etcd.clone(), ctx.workload.clone(), ctx.local_url(), step)),
+            task: Task::spawn(|step| send_steps(ctx.clone(), step)),
         }
     }
 
@@ -106,12 +105,8 @@ fn next(facts: DowngradeFacts) -> Option<DowngradeStep> {
     }
 }
 
-async fn send_steps(
-    etcd: Etcd,
-    workload: Arc<WorkloadReader>,
-    url: String,
-    mut input: watch::Receiver<Option<DowngradeStep>>,
-) {
+async fn send_steps(ctx: Arc<Context>, mut input: watch::Receiver<Option<DowngradeStep>>) {
+    let workload = &ctx.workload;
     while let Ok(Some(step)) = input.wait_for(Option::is_some).await.map(|step| *step) {
         let asked = workload.settings().downgrade;
         // The watch may be stale, and a pod of the earlier version may be about to start.
@@ -122,7 +117,7 @@ async fn send_steps(
                 DowngradeStep::Cancel => None,
             };
             let target = to.map_or("none".into(), |version| version.to_string());
-            match etcd.downgrade(&url, to).await {
+            match ctx.etcd.downgrade(&ctx.local_url(), to).await {
                 Ok(()) => tracing::info!("set etcd's downgrade target to {target}"),
                 Err(error) => tracing::info!(%error, "failed to set etcd's downgrade target to {target}"),
             }

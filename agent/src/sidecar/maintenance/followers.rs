@@ -1,6 +1,5 @@
 //! Reads the voters that could take over leadership from the local member.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
@@ -35,88 +34,75 @@ pub(super) struct Follower {
     pub(super) disk: Option<DiskReport>,
 }
 
-/// Reads the followers from etcd and their agents. It needs no API server.
-#[derive(Debug)]
-pub(super) struct Followers {
-    ctx: Arc<Context>,
+/// Reads the local member's Status, and then the followers from etcd and their agents. It needs no API server.
+///
+/// # Errors
+/// The local etcd does not respond.
+pub(super) async fn read(ctx: &Context) -> Result<(EtcdStatus, Vec<Follower>), Failure> {
+    let own = ctx.etcd.status(&ctx.local_url(), LOCAL_TIMEOUT).await?.status;
+    let mut others = ctx.etcd.listed_members(&ctx.local_url()).await?;
+    others.retain(|other| !other.learner && other.id != own.identity.member);
+    let followers = join_all(others.into_iter().map(|other| follower(ctx, own.identity, other))).await;
+    Ok((own, followers.into_iter().flatten().collect()))
 }
 
-impl Followers {
-    pub(super) fn new(ctx: &Arc<Context>) -> Self {
-        Self { ctx: ctx.clone() }
-    }
+/// Transfers leadership to the best follower.
+///
+/// # Errors
+/// There is none, or the transfer failed.
+pub(super) async fn transfer_leadership(ctx: &Context) -> Result<(), Failure> {
+    let (own, followers) = read(ctx).await?;
+    let candidates: Vec<_> = followers.iter().map(|follower| follower.transferee).collect();
+    let none = || Failure::Refused("no voter is available to take over leadership".into());
+    let chosen = transferee::choose(&candidates);
+    let to = followers.iter().find(|it| Some(it.transferee.id) == chosen);
+    transfer_to(ctx, own.identity.cluster, to.ok_or_else(none)?).await
+}
 
-    /// Reads the local member's Status, and then the followers.
-    ///
-    /// # Errors
-    /// The local etcd does not respond.
-    pub(super) async fn read(&self) -> Result<(EtcdStatus, Vec<Follower>), Failure> {
-        let own = self.ctx.etcd.status(&self.ctx.local_url(), LOCAL_TIMEOUT).await?.status;
-        let mut others = self.ctx.etcd.listed_members(&self.ctx.local_url()).await?;
-        others.retain(|other| !other.learner && other.id != own.identity.member);
-        let followers = join_all(others.into_iter().map(|other| self.follower(own.identity, other))).await;
-        Ok((own, followers.into_iter().flatten().collect()))
-    }
+/// Transfers leadership to this follower.
+///
+/// # Errors
+/// The transfer failed.
+pub(super) async fn transfer_to(ctx: &Context, cluster: ClusterId, to: &Follower) -> Result<(), Failure> {
+    let member = to.transferee.id;
+    let transfer = Transfer {
+        ctx,
+        leader_url: &ctx.local_url(),
+        successor_url: Some(&to.url),
+        successor: Identity { member, cluster },
+    };
+    transfer.run().await
+}
 
-    /// Transfers leadership to the best follower.
-    ///
-    /// # Errors
-    /// There is none, or the transfer failed.
-    pub(super) async fn transfer_leadership(&self) -> Result<(), Failure> {
-        let (own, followers) = self.read().await?;
-        let candidates: Vec<_> = followers.iter().map(|follower| follower.transferee).collect();
-        let none = || Failure::Refused("no voter is available to take over leadership".into());
-        let chosen = transferee::choose(&candidates);
-        let to = followers.iter().find(|it| Some(it.transferee.id) == chosen);
-        self.transfer_to(own.identity.cluster, to.ok_or_else(none)?).await
+async fn follower(ctx: &Context, leader: Identity, listed: ListedMember) -> Option<Follower> {
+    let identity = Identity {
+        member: listed.id,
+        cluster: leader.cluster,
+    };
+    // A member that is being defragmented serves no reads.
+    let (status, reads, report) = tokio::join!(
+        ctx.etcd.status(&listed.url, PEER_TIMEOUT),
+        ctx.etcd.reads(&listed.url, PEER_TIMEOUT),
+        report_of(&ctx.config, &listed.url, identity)
+    );
+    let (status, report) = (reads.and(status).ok()?.status, report.ok());
+    let is_unfit = |report: &StatusReport| report.terminating || report.outvoted || report.phase == SeatPhase::Leaving;
+    if status.identity != identity || report.as_ref().is_some_and(is_unfit) {
+        return None;
     }
-
-    /// Transfers leadership to this follower.
-    ///
-    /// # Errors
-    /// The transfer failed.
-    pub(super) async fn transfer_to(&self, cluster: ClusterId, to: &Follower) -> Result<(), Failure> {
-        let member = to.transferee.id;
-        let transfer = Transfer {
-            ctx: &self.ctx,
-            leader_url: &self.ctx.local_url(),
-            successor_url: Some(&to.url),
-            successor: Identity { member, cluster },
-        };
-        transfer.run().await
-    }
-
-    async fn follower(&self, leader: Identity, listed: ListedMember) -> Option<Follower> {
-        let identity = Identity {
-            member: listed.id,
-            cluster: leader.cluster,
-        };
-        // A member that is being defragmented serves no reads.
-        let (status, reads, report) = tokio::join!(
-            self.ctx.etcd.status(&listed.url, PEER_TIMEOUT),
-            self.ctx.etcd.reads(&listed.url, PEER_TIMEOUT),
-            report_of(&self.ctx.config, &listed.url, identity)
-        );
-        let (status, report) = (reads.and(status).ok()?.status, report.ok());
-        let is_unfit =
-            |report: &StatusReport| report.terminating || report.outvoted || report.phase == SeatPhase::Leaving;
-        if status.identity != identity || report.as_ref().is_some_and(is_unfit) {
-            return None;
-        }
-        let (uptime_seconds, disk) = report.map_or((None, None), |report| (report.uptime_seconds, report.disk));
-        Some(Follower {
-            name: listed.name,
-            url: listed.url,
-            transferee: Transferee {
-                id: listed.id,
-                follows: status.leader == Some(leader.member),
-                applied: status.applied,
-                uptime_seconds,
-                slow_disk: disk.as_ref().is_some_and(|disk| disk.slow),
-            },
-            disk,
-        })
-    }
+    let (uptime_seconds, disk) = report.map_or((None, None), |report| (report.uptime_seconds, report.disk));
+    Some(Follower {
+        name: listed.name,
+        url: listed.url,
+        transferee: Transferee {
+            id: listed.id,
+            follows: status.leader == Some(leader.member),
+            applied: status.applied,
+            uptime_seconds,
+            slow_disk: disk.as_ref().is_some_and(|disk| disk.slow),
+        },
+        disk,
+    })
 }
 
 /// The report from the agent of the member at this client URL. Checks the identity, because the address may have been

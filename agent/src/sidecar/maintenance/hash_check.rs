@@ -8,22 +8,21 @@
 //! etcd has its own check (`CompactHashCheck`), but with that, one faulty member makes every member refuse every
 //! request.
 
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Result, ensure};
 use futures::future::join_all;
-use muster_api::protocol::names::METRICS_PORT;
 use muster_api::protocol::status_report::DataHash;
 use muster_api::values::agreement::{Agreement, with_majority};
-use muster_membership::{Identity, MemberId};
+use muster_membership::Identity;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::followers::report_of;
 use super::superseded::Compactions;
-use crate::etcd::{Etcd, ListedMember, MemberStatus};
-use crate::net::pod_metrics::{LastCompaction, MetricsPage};
-use crate::pod::config::Config;
+use crate::etcd::{ListedMember, MemberStatus};
+use crate::net::pod_metrics::LastCompaction;
 use crate::sidecar::context::Context;
 
 /// The interval between checks, in seconds. They begin with each minute of the clock, so that all agents pick the same
@@ -40,30 +39,29 @@ pub(super) const QUICK_TO_HASH: u64 = 32 << 20;
 
 /// The local member's hashes, and the result of their comparison.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct HashCheckResult {
+pub(crate) struct HashCheckResult {
+    /// The member that the result is about. After a repair, the seat has a new one before the next check notices.
+    member: Option<Identity>,
     /// The most recent hashes, newest last.
-    hashes: Vec<DataHash>,
+    pub(crate) hashes: Vec<DataHash>,
     /// The revision at which the data differs from that of the majority.
-    differs_at: Option<i64>,
+    pub(super) differs_at: Option<i64>,
 }
 
 /// Compares the local member's data hashes with those of the other voters.
 ///
 /// The task runs on its own timer in every agent and takes no input from the loop, so it has no `update`.
 #[derive(Debug)]
-pub(super) struct HashCheck {
+pub(crate) struct HashCheck {
     result: watch::Receiver<HashCheckResult>,
 }
 
 impl HashCheck {
     /// Starts the task.
-    pub(super) fn start(ctx: &Context) -> Self {
+    pub(super) fn start(ctx: &Arc<Context>) -> Self {
         let (data, result) = watch::channel(HashCheckResult::default());
         let worker = HashCheckWorker {
-            etcd: ctx.etcd.clone(),
-            url: ctx.local_url(),
-            config: ctx.config.clone(),
-            member: None,
+            ctx: ctx.clone(),
             asked: None,
             judged: None,
             compactions: Compactions::default(),
@@ -73,24 +71,19 @@ impl HashCheck {
         Self { result }
     }
 
-    /// The most recent hashes of the local member, newest last.
-    pub(super) fn hashes(&self) -> Vec<DataHash> {
-        self.result.borrow().hashes.clone()
-    }
-
-    /// The revision at which the local data differs from that of the majority, if it does.
-    pub(super) fn differs_at(&self) -> Option<i64> {
-        self.result.borrow().differs_at
+    /// What is known about the data of this member, which is the local one.
+    pub(crate) fn result_of(&self, member: Option<Identity>) -> HashCheckResult {
+        let result = self.result.borrow();
+        if result.member == member {
+            result.clone()
+        } else {
+            HashCheckResult::default()
+        }
     }
 }
 
 struct HashCheckWorker {
-    etcd: Etcd,
-    /// The local etcd's client URL.
-    url: String,
-    config: Config,
-    /// The member that the hashes belong to.
-    member: Option<MemberId>,
+    ctx: Arc<Context>,
     /// The revision whose hash was last requested.
     asked: Option<i64>,
     /// The revision of the last hash that was compared.
@@ -112,15 +105,19 @@ impl HashCheckWorker {
     }
 
     async fn check(&mut self) -> Result<()> {
-        let own = self.etcd.status(&self.url, REQUEST_TIMEOUT).await?;
-        let member = own.status.identity.member;
-        if self.member != Some(member) {
-            (self.member, self.asked, self.judged) = (Some(member), None, None);
-            self.data.send_replace(HashCheckResult::default());
+        let url = self.ctx.local_url();
+        let own = self.ctx.etcd.status(&url, REQUEST_TIMEOUT).await?;
+        let member = Some(own.status.identity);
+        if self.data.borrow().member != member {
+            (self.asked, self.judged) = (None, None);
+            self.data.send_replace(HashCheckResult {
+                member,
+                ..HashCheckResult::default()
+            });
         }
         if let Some(revision) = self.new_hash(own.usage.used).await? {
             self.asked = Some(revision);
-            let hash = self.etcd.data_hash(&self.url, revision, REQUEST_TIMEOUT).await?;
+            let hash = self.ctx.etcd.data_hash(&url, revision, REQUEST_TIMEOUT).await?;
             // A hash computed on demand covers fewer revisions than the other members' hashes.
             ensure!(
                 hash.since < revision,
@@ -158,7 +155,7 @@ impl HashCheckWorker {
     }
 
     async fn read_compaction(&mut self) -> Result<LastCompaction> {
-        let page = MetricsPage::read(&self.url, METRICS_PORT, REQUEST_TIMEOUT).await?;
+        let page = self.ctx.etcd_metrics(REQUEST_TIMEOUT).await?;
         let compaction = page.last_compaction();
         self.compactions.note(compaction.revision);
         Ok(compaction)
@@ -166,9 +163,9 @@ impl HashCheckWorker {
 
     /// Compares the hashes with those of the other voters whose agents respond.
     async fn compare(&mut self, own: &MemberStatus) -> Result<()> {
-        let mut voters = self.etcd.listed_members(&self.url).await?;
+        let mut voters = self.ctx.etcd.listed_members(&self.ctx.local_url()).await?;
         voters.retain(|member| !member.learner);
-        let others = voters.iter().filter(|other| Some(other.id) != self.member);
+        let others = voters.iter().filter(|other| other.id != own.status.identity.member);
         let hashes: Vec<_> = join_all(others.map(|other| self.hashes_of(other, own))).await;
         let hashes: Vec<_> = hashes.into_iter().flatten().collect();
         let mine = self.data.borrow().hashes.clone();
@@ -188,7 +185,7 @@ impl HashCheckWorker {
             member: other.id,
             ..own.status.identity
         };
-        let report = report_of(&self.config, &other.url, identity).await.ok()?;
+        let report = report_of(&self.ctx.config, &other.url, identity).await.ok()?;
         (report.version == own.release.version).then_some(report.data_hashes)
     }
 }
@@ -251,6 +248,23 @@ mod tests {
     fn differs(others: &[u32], voters: usize) -> Option<bool> {
         let others: Vec<_> = others.iter().map(|other| vec![hash(9, *other)]).collect();
         judge(&[hash(9, 1)], &others, voters, None).map(|verdict| verdict.differs)
+    }
+
+    #[test]
+    fn a_repaired_seat_does_not_inherit_the_hashes_of_its_former_member() {
+        let [former, new] = [1, 2].map(|member| Identity {
+            member: muster_membership::MemberId(member),
+            cluster: muster_membership::ClusterId(7),
+        });
+        let found = HashCheckResult {
+            member: Some(former),
+            hashes: vec![hash(9, 1)],
+            differs_at: Some(9),
+        };
+        let (_sender, result) = watch::channel(found.clone());
+        let check = HashCheck { result };
+        assert_eq!(check.result_of(Some(former)), found);
+        assert_eq!(check.result_of(Some(new)), HashCheckResult::default());
     }
 
     #[test]

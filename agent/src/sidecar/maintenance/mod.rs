@@ -25,8 +25,7 @@ pub(crate) mod wal_upgrade;
 
 use std::sync::Arc;
 
-use muster_api::HexId;
-use muster_api::protocol::status_report::{DataHash, DiskReport};
+use muster_api::protocol::status_report::DiskReport;
 use tokio::sync::Notify;
 
 use self::applied_index::AppliedIndex;
@@ -53,18 +52,18 @@ use crate::kubernetes::{EventWriter, Publisher};
 pub(crate) struct Maintenance {
     applied_index: AppliedIndex,
     auth: Auth,
-    certificate_check: CertificateCheck,
-    password: RootPassword,
+    pub(crate) certificate_check: CertificateCheck,
+    pub(crate) password: RootPassword,
     users: Users,
     downgrade: Downgrade,
     failover: Failover,
     former_alarms: FormerAlarms,
     pub(crate) space: Space,
-    hash_check: HashCheck,
+    pub(crate) hash_check: HashCheck,
     pub(crate) data_check: DataCheck,
     /// The local revision, while etcd's own check has raised `CORRUPT` for this member.
     pub(crate) alarmed_at: Option<i64>,
-    reach: Reach,
+    pub(crate) reach: Reach,
     slow_disk: SlowDisk,
     wal_upgrade: WalUpgrade,
 }
@@ -123,21 +122,6 @@ impl Maintenance {
         self.data_check.update(member, &self.hash_check);
     }
 
-    /// Does what must be done while etcd serves and before this pod is replaced.
-    pub(crate) async fn prepare_next_pod(&self) {
-        self.password.prepare_next_pod().await;
-    }
-
-    /// What is wrong with the mounted certificates, if anything, and the cure.
-    pub(crate) fn certificate_problem(&self) -> Option<String> {
-        self.certificate_check.problem()
-    }
-
-    /// What is wrong with the chart's root password, if anything.
-    pub(crate) fn password_problem(&self) -> Option<PasswordProblem> {
-        self.password.problem()
-    }
-
     /// The speed of the local disk, for the other agents.
     pub(crate) fn disk_report(&self) -> DiskReport {
         let mut report = self.slow_disk.report();
@@ -149,16 +133,6 @@ impl Maintenance {
     /// The fsync latency for the seat's status; `None` unless the local disk is slow.
     pub(crate) fn slow_fsync_milliseconds(&self) -> Option<i64> {
         self.slow_disk.published()?.as_millis().try_into().ok()
-    }
-
-    /// The voters to which the local member has no connection, if it leads.
-    pub(crate) fn unreachable_members(&self) -> Vec<HexId> {
-        self.reach.unreachable()
-    }
-
-    /// The most recent data hashes of the local member, newest last.
-    pub(crate) fn data_hashes(&self) -> Vec<DataHash> {
-        self.hash_check.hashes()
     }
 
     /// The revision at which the local data differs from that of the majority, if it does.

@@ -116,7 +116,7 @@ impl Checks {
 
 /// The loop's handle on the task.
 #[derive(Debug)]
-pub(super) struct RootPassword {
+pub(crate) struct RootPassword {
     ctx: Arc<Context>,
     task: Task<Option<Local>>,
     next: Arc<NextPassword>,
@@ -146,7 +146,8 @@ impl RootPassword {
     }
 
     /// Gives root the password that the next pod will have. That pod could not do so, because it will not know the present one.
-    pub(super) async fn prepare_next_pod(&self) {
+    /// This must be done while etcd serves.
+    pub(crate) async fn prepare_next_pod(&self) {
         let Some(session) = self.ctx.etcd.session() else { return };
         let next = self.next.read(&self.ctx, &session.wanted(), Duration::ZERO).await;
         if session.has_accepted(&next) || !LENGTHS.contains(&next.len()) {
@@ -159,7 +160,8 @@ impl RootPassword {
         }
     }
 
-    pub(super) fn problem(&self) -> Option<Problem> {
+    /// What is wrong with the chart's root password, if anything.
+    pub(crate) fn problem(&self) -> Option<Problem> {
         self.problem.borrow().clone()
     }
 }

@@ -23,7 +23,7 @@ const RECEIVED: &str = "etcd_network_peer_received_bytes_total";
 
 /// Watches the leader's connections.
 #[derive(Debug)]
-pub(super) struct Reach {
+pub(crate) struct Reach {
     unreachable: watch::Receiver<Vec<HexId>>,
     /// The other voters; none unless this is the leader's agent.
     task: Task<Vec<HexId>>,
@@ -46,8 +46,8 @@ impl Reach {
         self.task.set(others.map(|(id, _)| HexId(id.0)).collect());
     }
 
-    /// The voters without a connection.
-    pub(super) fn unreachable(&self) -> Vec<HexId> {
+    /// The voters to which the local member has no connection, if it leads.
+    pub(crate) fn unreachable(&self) -> Vec<HexId> {
         self.unreachable.borrow().clone()
     }
 }

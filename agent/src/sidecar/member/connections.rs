@@ -26,14 +26,6 @@ struct Failing {
 }
 
 impl Failing {
-    fn new(at: Time, error: String) -> Self {
-        Self {
-            since: at,
-            error,
-            error_at: at,
-        }
-    }
-
     /// The state after another failed attempt.
     fn again(mut self, at: Time, error: String) -> Self {
         if error == self.error || at.since(self.error_at) >= STEADY {
@@ -57,7 +49,11 @@ impl FailedConnections {
         let next = |(address, error): &(String, String)| {
             let failing = match self.failing.get(address) {
                 Some(known) if continues => known.clone().again(at, one_line(error)),
-                _ => Failing::new(at, one_line(error)),
+                _ => Failing {
+                    since: at,
+                    error: one_line(error),
+                    error_at: at,
+                },
             };
             (address.clone(), failing)
         };

@@ -132,6 +132,16 @@ impl LocalMember {
         self.ctx.requests.cancel_lists();
     }
 
+    /// The content of the identity file, while the volume is open.
+    pub(crate) fn identity(&self) -> Option<&VolumeIdentity> {
+        self.volume.as_ref().map(Volume::identity)
+    }
+
+    /// The local etcd's last Status, however old.
+    pub(crate) fn last_status(&self) -> Option<&EtcdStatus> {
+        self.observed.local.seen.as_ref().map(|(_, status)| status)
+    }
+
     /// Changes the identity file durably.
     pub(crate) fn update_volume(&mut self, change: impl FnOnce(&mut VolumeIdentity)) -> anyhow::Result<()> {
         let volume = opened(&mut self.volume)?;

@@ -8,8 +8,8 @@ mod volume_usage;
 mod wait_time;
 
 use std::sync::atomic::AtomicU64;
-use std::time::{SystemTime, UNIX_EPOCH};
 
+use k8s_openapi::jiff::Timestamp;
 use muster_api::crd::status::SeatPhase;
 use muster_membership::{Action, Decision, MemberList, Reason, Time, Workload};
 use prometheus_client::encoding::EncodeLabelSet;
@@ -25,7 +25,7 @@ use self::join_duration::{JoinKind, JoinTimer};
 use self::leave_duration::LeaveTimer;
 use self::membership_changes::MembershipChange;
 use self::volume_usage::VolumeUsage;
-use self::wait_time::{WaitLabel, WaitTimes};
+use self::wait_time::WaitTimes;
 use crate::etcd::Etcd;
 use crate::net::request_counts::RequestCounts;
 use crate::pod::config::Config;
@@ -45,7 +45,7 @@ pub(crate) struct AgentMetrics {
     changes: Family<MembershipChange, Counter>,
     seat: Family<SeatLabels, Gauge>,
     since: Family<SeatLabels, Gauge>,
-    waited: Family<WaitLabel, Counter<f64, AtomicU64>>,
+    waited: Family<[(&'static str, &'static str); 1], Counter<f64, AtomicU64>>,
     waits: WaitTimes,
     voters: Gauge,
     alarms: Family<[(&'static str, &'static str); 1], Gauge>,
@@ -215,8 +215,8 @@ impl AgentMetrics {
             None => {}
         }
         let reason = reason.map_or("", Reason::name);
-        if let Some((label, seconds)) = self.waits.note(phase, reason, now) {
-            self.waited.get_or_create(&label).inc_by(seconds);
+        if let Some((reason, seconds)) = self.waits.note(phase, reason, now) {
+            self.waited.get_or_create(&[("reason", reason)]).inc_by(seconds);
         }
         let labels = SeatLabels {
             phase: name_of(phase),
@@ -226,9 +226,7 @@ impl AgentMetrics {
             self.seat.clear();
             self.seat.get_or_create(&labels).set(1);
             self.since.clear();
-            let since = SystemTime::now().duration_since(UNIX_EPOCH);
-            let seconds = since.map_or(0, |since| i64::try_from(since.as_secs()).unwrap_or(i64::MAX));
-            self.since.get_or_create(&labels).set(seconds);
+            self.since.get_or_create(&labels).set(Timestamp::now().as_second());
         }
     }
 
@@ -264,11 +262,7 @@ impl AgentMetrics {
 
 /// The phase as the EtcdCluster's status writes it.
 fn name_of(phase: SeatPhase) -> String {
-    let name = serde_json::to_value(phase).ok();
-    name.as_ref()
-        .and_then(|name| name.as_str())
-        .unwrap_or_default()
-        .to_owned()
+    serde_json::json!(phase).as_str().unwrap_or_default().to_owned()
 }
 
 #[cfg(test)]

@@ -34,22 +34,13 @@ pub(super) struct ExternalResponses {
 impl Observer {
     /// Requests each member's Status, if that is `needed`.
     pub(super) async fn poll_external(&self, at: Time, needed: bool) -> ExternalResponses {
-        let asked = self
-            .ctx
-            .etcd
-            .elsewhere()
-            .into_iter()
-            .filter(|_| needed)
-            .map(async |url| {
-                let answer = self
-                    .ctx
-                    .requests
-                    .status(&url, PEER_TIMEOUT, std::future::pending())
-                    .await;
-                (url, answer)
-            });
+        let urls = if needed { self.ctx.etcd.elsewhere() } else { Vec::new() };
+        let asked = urls
+            .iter()
+            .map(|url| self.ctx.requests.status(url, PEER_TIMEOUT, std::future::pending()));
+        let responses = join_all(asked).await;
         let mut answers = ExternalResponses::default();
-        for (url, answer) in join_all(asked).await {
+        for (url, answer) in urls.into_iter().zip(responses) {
             let status = match answer {
                 Ok((sent, answer)) => {
                     answers.releases.push(answer.release.version);

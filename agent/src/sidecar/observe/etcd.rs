@@ -6,7 +6,7 @@ use std::time::Instant;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use muster_api::protocol::names::{METRICS_PORT, Names, PEER_PORT};
-use muster_membership::{ClusterId, EtcdStatus, Launcher, MemberList, Reading, Seat, Time, Unread};
+use muster_membership::{ClusterId, Launcher, MemberList, Reading, Seat, Time, Unread};
 use tokio::time::sleep;
 
 use super::Observer;
@@ -14,7 +14,7 @@ use super::peers::note_others;
 use super::read::{read_if, timed};
 use super::unread::Cause;
 use super::{ETCD_TIMEOUT, FENCE_TIMEOUT, PEER_TIMEOUT, STORED_TIMEOUT, new_learner, note_view, view};
-use crate::etcd::{DatabaseUsage, EtcdVersion, Failure, MemberStatus, has_no_leader, stored_list};
+use crate::etcd::{Failure, MemberStatus, has_no_leader, stored_list};
 use crate::kubernetes::PeerAddress;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::voters::settled_since;
@@ -30,9 +30,7 @@ struct LocalEtcd {
 struct LocalStatus {
     /// When the Status was requested.
     sent: Instant,
-    status: EtcdStatus,
-    release: EtcdVersion,
-    usage: DatabaseUsage,
+    answer: MemberStatus,
     /// Its local member list, unless it is a learner or did not respond.
     members: Option<MemberList>,
 }
@@ -75,7 +73,7 @@ impl Observer {
         note_view(&mut member.observed, &before, at);
         // Without the EndpointSlices the pods are unknown, and responses from DNS names prove nothing about the seats.
         if let Some(found) = others.filter(|_| member.addresses.is_some()) {
-            note_others(member, at, found.values());
+            note_others(member, at, &found);
             let peers = found.into_iter().map(|(seat, other)| (seat, other.peer)).collect();
             member.observed.peers = Reading::saw(at, peers);
         }
@@ -110,19 +108,12 @@ impl Observer {
         let status = read_if(running, "the local etcd", ETCD_TIMEOUT, async {
             let (sent, answer) = self.ctx.requests.status(&url, PEER_TIMEOUT, sleep(enough)).await?;
             self.ctx.birth.saw_revisions([answer.usage.revision]);
-            let MemberStatus { status, release, usage } = answer;
-            let members = if status.learner {
+            let members = if answer.status.learner {
                 None
             } else {
                 self.ctx.etcd.list(&url, &self.ctx.names).await.ok()
             };
-            Ok::<_, Failure>(LocalStatus {
-                sent,
-                status,
-                release,
-                usage,
-                members,
-            })
+            Ok::<_, Failure>(LocalStatus { sent, answer, members })
         });
         let mut status = status.await;
         let awaits_login = self
@@ -189,10 +180,10 @@ impl Observer {
     /// Records the local etcd's responses. If Status failed, returns whether its metrics port reports no leader.
     fn note_local(&self, member: &mut LocalMember, at: Time, local: LocalEtcd) -> Option<bool> {
         match local.status {
-            Some(Ok(seen)) => {
-                member.release = seen.release;
-                member.usage = seen.usage;
-                if let (Some(_), Some(list)) = (seen.status.leader, &seen.members) {
+            Some(Ok(LocalStatus { sent, answer, members })) => {
+                member.release = answer.release;
+                member.usage = answer.usage;
+                if let (Some(_), Some(list)) = (answer.status.leader, &members) {
                     let since = if member.voters.note(list, at) {
                         at
                     } else {
@@ -200,11 +191,11 @@ impl Observer {
                     };
                     member.observed.voters_since = Some(since);
                 }
-                if seen.members.is_some() {
-                    member.observed.local_list = seen.members;
-                    member.observed.local_list_index = Some(seen.status.applied);
+                if members.is_some() {
+                    member.observed.local_list = members;
+                    member.observed.local_list_index = Some(answer.status.applied);
                 }
-                member.observed.local = Reading::saw(self.ctx.time(seen.sent), seen.status);
+                member.observed.local = Reading::saw(self.ctx.time(sent), answer.status);
             }
             Some(Err(cause)) => member.observed.local.fail(at, cause),
             None => {}
@@ -224,15 +215,11 @@ impl Observer {
             None => member.observed.leaderless_since,
         };
         // A learner may have almost no data, so it reports no outage.
-        let learns = member.volume.as_ref().is_none_or(|volume| volume.identity().learner);
-        match member.observed.leaderless_since.filter(|_| !learns) {
-            Some(_) => {
-                _ = member
-                    .observed
-                    .outage
-                    .get_or_insert_with(|| outage(&self.ctx.config.pod))
-            }
-            None => member.observed.outage = None,
+        let learns = member.identity().is_none_or(|identity| identity.learner);
+        if learns || member.observed.leaderless_since.is_none() {
+            member.observed.outage = None;
+        } else if member.observed.outage.is_none() {
+            member.observed.outage = Some(outage(&self.ctx.config.pod));
         }
     }
 }

@@ -258,19 +258,15 @@ impl Observer {
 
 /// Records the time if the local etcd's member list or leader differs from `before`.
 fn note_view(observed: &mut Observed, before: &View, at: Time) {
-    let (leader, members) = before;
-    if *leader != leader_shown(observed) || *members != observed.local_list {
+    if view(observed) != *before {
         observed.view_since = Some(at);
     }
 }
 
 /// The leader and the member list that the local etcd last reported.
 fn view(observed: &Observed) -> View {
-    (leader_shown(observed), observed.local_list.clone())
-}
-
-fn leader_shown(observed: &Observed) -> Option<MemberId> {
-    observed.local.seen.as_ref().and_then(|(_, status)| status.leader)
+    let leader = observed.local.seen.as_ref().and_then(|(_, status)| status.leader);
+    (leader, observed.local_list.clone())
 }
 
 /// Records the StatefulSet from the watch. A change invalidates the last read, however recent.

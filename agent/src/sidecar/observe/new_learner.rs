@@ -2,12 +2,10 @@
 
 use std::time::Duration;
 
-use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::timing::FRESHNESS;
 use tokio::time::sleep;
 
 use super::Observer;
-use crate::net::pod_metrics::MetricsPage;
 use crate::sidecar::member::LocalMember;
 
 /// How long each Status request to a new learner is waited for. A later response counts in the next iteration.
@@ -27,7 +25,7 @@ impl Observer {
 
     async fn is_stalled(&self) -> bool {
         let url = self.ctx.local_url();
-        let page = MetricsPage::read(&url, METRICS_PORT, METRICS_TIMEOUT).await;
+        let page = self.ctx.etcd_metrics(METRICS_TIMEOUT).await;
         page.is_ok_and(|page| page.has_applied_snapshot())
             && self
                 .ctx

@@ -36,14 +36,8 @@ pub(super) struct OtherSeat {
     pub(super) peer: Peer,
     /// The size of its database in bytes; 0 if etcd did not respond.
     database: u64,
-    /// Whether its WAL is free of etcd 3.5 entries; `None` if it has no member, or does not report this.
-    wal_upgraded: Option<bool>,
-    /// The seat and whether it has a member, if its agent responded.
-    has_member: Option<(Seat, bool)>,
-    /// The version of its member, if it has one.
-    version: Option<MinorVersion>,
-    /// The cluster and its voters, if the seat's agent reports that none of them is new.
-    settled: Option<(ClusterId, BTreeSet<MemberId>)>,
+    /// Its agent's report, if that responded.
+    report: Option<StatusReport>,
     /// The address and the error of each request that failed.
     failures: Vec<(String, String)>,
     /// Its pod and its agent's message, if its etcd did not respond and its certificates explain that.
@@ -91,25 +85,12 @@ impl Observer {
             }
             Err(failure) => peer.etcd.fail(at, failure.unread()),
         }
-        let settled = report.as_ref().ok().and_then(settled);
-        let log = |report: &StatusReport| {
-            report
-                .member_id
-                .and(report.log_version.as_ref().map(|version| version != "3.5"))
-        };
-        let wal_upgraded = report.as_ref().ok().and_then(log);
-        let version = |report: &StatusReport| report.member_id.and(MinorVersion::of(&report.version));
-        let version = report.as_ref().ok().and_then(version);
-        let has_member = report.as_ref().ok().map(|report| (seat, report.member_id.is_some()));
-        let report = report.map(|report| for_core(&report));
-        merge_reading(&mut peer.agent, at, Some(report.map_err(|error| error.unread())));
+        let agent = report.as_ref().map(for_core).map_err(Cause::unread);
+        merge_reading(&mut peer.agent, at, Some(agent));
         OtherSeat {
             peer,
             database,
-            wal_upgraded,
-            has_member,
-            version,
-            settled,
+            report: report.ok(),
             failures,
             certificate_problem,
         }
@@ -195,23 +176,30 @@ fn revisions(report: &StatusReport, etcd: Option<&MemberStatus>) -> impl Iterato
 }
 
 /// Records what the other seats report besides their state.
-pub(super) fn note_others<'a>(member: &mut LocalMember, at: Time, others: impl Iterator<Item = &'a OtherSeat> + Clone) {
+pub(super) fn note_others(member: &mut LocalMember, at: Time, others: &BTreeMap<Seat, OtherSeat>) {
     member
         .connections
-        .record(at, others.clone().flat_map(|other| &other.failures));
-    member.observed.database = others.clone().map(|other| other.database).max().unwrap_or(0);
-    let mut logs = others.clone().filter_map(|other| other.wal_upgraded).peekable();
-    member.peer_wals_upgraded = logs.peek().is_some() && logs.all(|renewed| renewed);
-    member.peer_has_member = others.clone().filter_map(|other| other.has_member).collect();
-    member.peer_certificate_problem = others.clone().find_map(|other| other.certificate_problem.clone());
-    member.oldest_version = others.clone().filter_map(|other| other.version).min();
+        .record(at, others.values().flat_map(|other| &other.failures));
+    member.observed.database = others.values().map(|other| other.database).max().unwrap_or(0);
+    member.peer_certificate_problem = others.values().find_map(|other| other.certificate_problem.clone());
+    let mut reports = others.values().filter_map(|other| other.report.as_ref());
+    let members = reports.clone().filter(|report| report.member_id.is_some());
+    // A member whose agent does not report its WAL's version does not count.
+    let mut logs = members
+        .clone()
+        .filter_map(|report| report.log_version.as_ref())
+        .peekable();
+    member.peer_wals_upgraded = logs.peek().is_some() && logs.all(|version| version != "3.5");
+    member.oldest_version = members.filter_map(|report| MinorVersion::of(&report.version)).min();
+    let has_member = |(seat, other): (&Seat, &OtherSeat)| Some((*seat, other.report.as_ref()?.member_id.is_some()));
+    member.peer_has_member = others.iter().filter_map(has_member).collect();
     // A newly promoted member's agent has not watched the voters for long, so it relies on an agent that has.
     let Some(list) = &member.observed.local_list else {
         return;
     };
     let shown = (list.cluster, member.voters.voters().clone());
     let since = settled_since(at);
-    if others.into_iter().any(|other| other.settled.as_ref() == Some(&shown))
+    if reports.any(|report| settled(report).as_ref() == Some(&shown))
         && member.observed.voters_since.is_some_and(|known| known > since)
     {
         member.observed.voters_since = Some(since);

@@ -9,7 +9,7 @@ use muster_membership::{
 use super::{Observer, misplaced};
 use crate::sidecar::member::LocalMember;
 use crate::volume::database;
-use crate::volume::{Volume, VolumeError, wal};
+use crate::volume::{MemberRecord, Volume, VolumeError, wal};
 
 impl Observer {
     /// Opens the volume if necessary, and records its contents.
@@ -115,10 +115,7 @@ fn last_revision(volume: &Volume) -> u64 {
 /// The volume as the core sees it.
 fn disk(volume: &Volume, peer_url: &str) -> Disk {
     let identity = volume.identity();
-    let join = identity.join.map(|j| Identity {
-        member: MemberId(j.member_id.0),
-        cluster: ClusterId(j.cluster_id.0),
-    });
+    let join = identity.join.map(identity_of);
     let (wal, unreadable) = match volume.wal_metadata() {
         Ok(Some(found)) => match volume.is_unborn() {
             // The WAL has no acknowledged writes, and etcd cannot resume from it.
@@ -159,10 +156,7 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
         wal_seen: identity.wal_seen,
         nameless: identity.home.is_none(),
         leftovers: wal.is_none() && volume.data_dir().join("member").exists(),
-        tombstone: identity.tombstone.map(|t| Identity {
-            member: MemberId(t.member_id.0),
-            cluster: ClusterId(t.cluster_id.0),
-        }),
+        tombstone: identity.tombstone.map(identity_of),
         former_name: identity.former_name.clone(),
         corrupt_before: identity.discarded_corrupt,
         foreign: identity.foreign,
@@ -174,6 +168,13 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
         snapshot: None,
         unreadable: unreadable.or(archiving),
         rollback: rollback_notes(volume),
+    }
+}
+
+fn identity_of(record: MemberRecord) -> Identity {
+    Identity {
+        member: MemberId(record.member_id.0),
+        cluster: ClusterId(record.cluster_id.0),
     }
 }
 

@@ -36,29 +36,25 @@ pub(super) struct Details {
 /// A hung disk goes first, because other agents act on that reason. Then come a full volume, the certificates, the root password, another finding that
 /// says more than the decision, and the decision.
 pub(super) fn compose(decided: Explanation, details: &Details, me: &Me) -> Explanation {
-    let disk_hangs = details.finding == Some(Finding::DiskStalled);
-    if !disk_hangs && let Some(message) = &details.full_volume {
-        return Explanation {
-            reason: Some(Reason::VolumeFull),
-            message: message.clone(),
-        };
-    }
     // A member that has restarted with a new CA, or without TLS, cannot join the others, and neither the network nor a recovery is the cure.
     let of_peer = if decided.reason == Some(Reason::NoQuorum) {
         details.peer_tls_problem.as_ref()
     } else {
         None
     };
-    if !disk_hangs && let Some(problem) = details.certificate_problem.as_ref().or(of_peer) {
+    let password_problem = details.password_problem.as_ref().map(ToString::to_string);
+    let certificate_problem = details.certificate_problem.as_ref().or(of_peer);
+    let faults = [
+        (Reason::VolumeFull, details.full_volume.as_ref()),
+        (Reason::CertificateUnusable, certificate_problem),
+        (Reason::AuthenticationUnsettled, password_problem.as_ref()),
+    ];
+    if details.finding != Some(Finding::DiskStalled)
+        && let Some((reason, Some(message))) = faults.into_iter().find(|(_, message)| message.is_some())
+    {
         return Explanation {
-            reason: Some(Reason::CertificateUnusable),
-            message: problem.clone(),
-        };
-    }
-    if !disk_hangs && let Some(problem) = &details.password_problem {
-        return Explanation {
-            reason: Some(Reason::AuthenticationUnsettled),
-            message: problem.to_string(),
+            reason: Some(reason),
+            message: message.clone(),
         };
     }
     let found = details

@@ -111,12 +111,13 @@ impl Reporter {
         now: Time,
     ) {
         let finding = self.sickness.borrow().finding.clone();
-        let Explanation { reason, message: why } = self.explain(member, decision, finding.clone(), maintenance, now);
+        let Explanation { reason, message } = self.explain(member, decision, finding.clone(), maintenance, now);
         let decision = &Decision {
             reason,
+            why: message,
             ..decision.clone()
         };
-        self.note_state(member, decision, &why);
+        self.note_state(member, decision);
         let Some(state) = &self.state else { return };
         let status = member.observed.local.fresh(now);
         let list = member.observed.local_list.as_ref();
@@ -150,7 +151,8 @@ impl Reporter {
             // The fault of one member says nothing about the cluster's quorum.
             let is_local = finding.is_some_and(|it| it != Finding::Stuck);
             let quorum = if is_local { Quorum::Unknown } else { facts.quorum };
-            for event in self.event_log.state_seen(phase, quorum, &why, self.ctx.seat, now) {
+            let why = &decision.why;
+            for event in self.event_log.state_seen(phase, quorum, why, self.ctx.seat, now) {
                 self.events.send(event);
             }
         }
@@ -181,9 +183,9 @@ impl Reporter {
             installer,
             finding,
             full_volume: full_volume::message(&self.ctx, member),
-            certificate_problem: maintenance.certificate_problem(),
+            certificate_problem: maintenance.certificate_check.problem(),
             peer_tls_problem: mismatch.or_else(|| member.peer_certificate_problem.clone()),
-            password_problem: maintenance.password_problem(),
+            password_problem: maintenance.password.problem(),
             transfer: self
                 .transfer
                 .progress(member, &self.ctx.config.data_dir(), decision, now),
@@ -198,8 +200,8 @@ impl Reporter {
     }
 
     /// Records the phase, reason and message. A change is logged and sent to the waiting preStop hooks.
-    fn note_state(&mut self, member: &LocalMember, decision: &Decision, why: &str) {
-        let Some(next) = SeatState::after(self.state.as_ref(), decision, why, wall_clock) else {
+    fn note_state(&mut self, member: &LocalMember, decision: &Decision) {
+        let Some(next) = SeatState::after(self.state.as_ref(), decision, wall_clock) else {
             return;
         };
         if self.state.as_ref().is_none_or(|state| !state.reads_like(&next)) {
@@ -232,7 +234,7 @@ impl Reporter {
             database_message: facts.maintenance.space.database_message(),
             differs_at: facts.maintenance.data_differs_at(),
             slow_fsync_milliseconds: facts.maintenance.slow_fsync_milliseconds(),
-            unreachable_members: facts.maintenance.unreachable_members(),
+            unreachable_members: facts.maintenance.reach.unreachable(),
             old_members_live: self.old_members_live(member),
             missing_programs: self.ctx.launcher.state().missing,
             outage: member.observed.outage.clone().filter(|_| facts.quorum == Quorum::Lost),
@@ -289,14 +291,8 @@ impl Reporter {
             awaits_turn: member.memory.turn == Some(Turn::Awaited),
             version: member.release.version.clone(),
             log_version: log_version(member).map(str::to_owned),
-            snapshot_bytes: bytes_received(
-                member.observed.local.seen.as_ref().map(|(_, last)| last),
-                &self.ctx.config.data_dir(),
-            ),
-            join_attempts: member
-                .volume
-                .as_ref()
-                .map_or(0, |volume| volume.identity().join_attempts),
+            snapshot_bytes: bytes_received(member.last_status(), &self.ctx.config.data_dir()),
+            join_attempts: member.identity().map_or(0, |identity| identity.join_attempts),
             adoptable_revision: (disk.foreign || offers_own_data).then_some(disk.foreign_revision),
             offers_own_data,
             highest_revision: Some(self.ctx.birth.highest_revision()),
@@ -304,17 +300,17 @@ impl Reporter {
             learner_places: facts.learner_slots,
             // If etcd does not respond, the last known value may be stale.
             beyond_3_5: facts.status.is_some() && member.release.beyond_3_5(),
-            certificate_is_unusable: facts.maintenance.certificate_problem().is_some(),
+            certificate_is_unusable: facts.maintenance.certificate_check.problem().is_some(),
             derives_token_key: true,
             own_token_key: disk.own_token_key,
-            locked_out: facts.maintenance.password_problem() == Some(PasswordProblem::Rejected),
+            locked_out: facts.maintenance.password.problem() == Some(PasswordProblem::Rejected),
             downgrades: facts.status.is_some() && member.release.downgrade_target.is_some(),
             uptime_seconds: Some(self.ctx.age().as_secs()),
             settled_voters: self.settled_voters(member),
             defragmentation: facts.maintenance.space.defrag_message(),
             defragmentation_order: facts.maintenance.space.orders.given(),
             defragmentation_result: facts.maintenance.space.orders.taken(),
-            data_hashes: facts.maintenance.data_hashes(),
+            data_hashes: facts.maintenance.hash_check.result_of(facts.identity).hashes,
             disk: Some(facts.maintenance.disk_report()),
             restarted_seconds_ago: (self.sickness.borrow().restarted_at).map(|at| self.ctx.now().since(at).as_secs()),
             room: facts.maintenance.space.room().cloned(),
@@ -324,11 +320,10 @@ impl Reporter {
 
     /// The number of external members that respond and have a leader; `None` if there are no external members.
     fn old_members_live(&self, member: &LocalMember) -> Option<i32> {
-        let list = member
-            .observed
-            .local_list
-            .as_ref()
-            .filter(|_| member.has_old_members())?;
+        if !member.has_old_members() {
+            return None;
+        }
+        let list = member.observed.local_list.as_ref()?;
         let answers = member
             .observed
             .elsewhere
@@ -386,14 +381,7 @@ fn storage_version(member: &LocalMember) -> Option<MinorVersion> {
             .downgrade_target
             .and(member.release.storage)
             .or(Some(version)),
-        None => member
-            .volume
-            .as_ref()?
-            .identity()
-            .storage_version
-            .as_ref()?
-            .parse()
-            .ok(),
+        None => member.identity()?.storage_version.as_ref()?.parse().ok(),
     }
 }
 
@@ -407,7 +395,7 @@ fn alarms(member: &LocalMember) -> Vec<String> {
 /// The oldest version whose WAL entries the member would read if it started now: 3.5, or 3.6 for any later one. `None`
 /// while that is unknown.
 fn log_version(member: &LocalMember) -> Option<&'static str> {
-    match member.volume.as_ref()?.identity().log_without_3_5_from {
+    match member.identity()?.log_without_3_5_from {
         Some(ALL) => Some("3.6"),
         _ => (!member.release.version.is_empty()).then_some("3.5"),
     }
@@ -416,10 +404,7 @@ fn log_version(member: &LocalMember) -> Option<&'static str> {
 /// Whether the volume holds a bootstrap claim, in which case no other seat may consider the cluster lost.
 fn has_claimed(member: &LocalMember) -> bool {
     let given_up = member.observed.known_record().and_then(|record| record.abandoned);
-    let claim = member
-        .volume
-        .as_ref()
-        .and_then(|volume| volume.identity().claim.as_ref());
+    let claim = member.identity().and_then(|identity| identity.claim.as_ref());
     claim.is_some_and(|claim| Some(ClusterId(claim.cluster_id.0)) != given_up)
         || member.observed.holds_abandoned_recovery()
 }

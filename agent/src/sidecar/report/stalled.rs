@@ -27,13 +27,8 @@ pub(super) async fn report(
             ..Details::default()
         };
         let Explanation { reason, message } = compose(Explanation::default(), &details, &me);
-        let state = || {
-            (
-                reason.map_or("", Reason::name).to_owned(),
-                message.clone(),
-                Quorum::Lost,
-            )
-        };
+        let reason = reason.map_or("", Reason::name);
+        let state = || (reason.to_owned(), message.clone(), Quorum::Lost);
         publisher.leader.send_replace(None);
         publisher.seat.send_modify(|seat| {
             if let Some(seat) = seat {

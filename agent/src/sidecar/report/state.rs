@@ -14,18 +14,12 @@ pub(crate) struct SeatState {
 }
 
 impl SeatState {
-    /// The state after `decision`, with the message `why`. `None` if the decision has no phase, and so leaves the state
-    /// unchanged.
-    pub(crate) fn after(
-        before: Option<&Self>,
-        decision: &Decision,
-        why: &str,
-        clock: impl FnOnce() -> String,
-    ) -> Option<Self> {
+    /// The state after `decision`. `None` if the decision has no phase, and so leaves the state unchanged.
+    pub(crate) fn after(before: Option<&Self>, decision: &Decision, clock: impl FnOnce() -> String) -> Option<Self> {
         let mut next = Self {
             phase: decision.phase?,
             reason: decision.reason,
-            why: why.to_owned(),
+            why: decision.why.clone(),
             since: String::new(),
         };
         let same = before.filter(|state| state.reads_like(&next));
@@ -66,33 +60,32 @@ mod tests {
         }
     }
 
-    fn after(before: Option<&SeatState>, decision: &Decision, clock: impl FnOnce() -> String) -> Option<SeatState> {
-        SeatState::after(before, decision, &decision.why, clock)
-    }
-
     #[test]
     fn a_decision_without_a_phase_leaves_the_state_unchanged() {
         let serving = decision(Some(Phase::Voter), Some(Reason::Serving), "serves");
-        let state = after(None, &serving, || "noon".into()).unwrap();
+        let state = SeatState::after(None, &serving, || "noon".into()).unwrap();
         assert_eq!(
             (state.reason_name().as_str(), state.since.as_str()),
             ("Serving", "noon")
         );
-        assert_eq!(after(Some(&state), &decision(None, None, ""), String::new), None);
+        assert_eq!(
+            SeatState::after(Some(&state), &decision(None, None, ""), String::new),
+            None
+        );
     }
 
     #[test]
     fn the_timestamp_changes_with_the_message_and_not_with_the_reason() {
         let silent = decision(Some(Phase::Joining), Some(Reason::ApiServerSilent), "waits");
-        let state = after(None, &silent, || "noon".into()).unwrap();
+        let state = SeatState::after(None, &silent, || "noon".into()).unwrap();
         let refused = decision(Some(Phase::Joining), Some(Reason::ApiServerRefused), "waits");
-        let same = after(Some(&state), &refused, || "one".into()).unwrap();
+        let same = SeatState::after(Some(&state), &refused, || "one".into()).unwrap();
         assert_eq!(
             (same.reason, same.since.as_str()),
             (Some(Reason::ApiServerRefused), "noon")
         );
         let other = decision(Some(Phase::Joining), Some(Reason::ApiServerRefused), "is refused");
-        let next = after(Some(&same), &other, || "one".into()).unwrap();
+        let next = SeatState::after(Some(&same), &other, || "one".into()).unwrap();
         assert_eq!(next.since, "one");
     }
 }

@@ -11,7 +11,6 @@ use tokio::time::{sleep, timeout};
 use super::{Sickness, backoff};
 use crate::net::http_get::http_get;
 use crate::net::linearizable_read::serves;
-use crate::net::pod_metrics::MetricsPage;
 use crate::net::secure_get::ConnectionPool;
 use crate::socket::protocol::PROCESS_PATH;
 use crate::volume::copies::copy_bytes;
@@ -83,7 +82,7 @@ pub(super) async fn examine(shared: Arc<Sickness>) {
         let response = http_get(&ctx.local_host(READINESS_PORT), PROCESS_PATH, VITALS_TIMEOUT).await;
         let fields = response.ok().and_then(|it| serde_json::from_slice(it.body()).ok());
         let process = fields.map(|(is_active, page_reads)| Process { is_active, page_reads });
-        let page = MetricsPage::at(&ctx.local_host(METRICS_PORT), VITALS_TIMEOUT).await;
+        let page = ctx.etcd_metrics(VITALS_TIMEOUT).await;
         let counters = page.ok().map(|page| page.progress());
         tracing::debug!(?waited, ?process, ?counters, "etcd does not serve");
         signs.send_modify(|it| {

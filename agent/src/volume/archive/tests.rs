@@ -20,13 +20,13 @@ fn member(root: &Path) -> Volume {
     let mut volume = Volume::open(root, "c1-2", &home(), [1; 16]).unwrap();
     volume
         .update(|identity| {
-            identity.join = Some(crate::volume::JoinRecord {
+            identity.join = Some(crate::volume::MemberRecord {
                 member_id: HexId(MEMBER),
                 cluster_id: HexId(7),
             });
             identity.wal_seen = true;
             identity.join_attempts = 2;
-            identity.tombstone = Some(crate::volume::Tombstone {
+            identity.tombstone = Some(crate::volume::MemberRecord {
                 member_id: HexId(MEMBER),
                 cluster_id: HexId(7),
             });

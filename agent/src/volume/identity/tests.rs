@@ -118,7 +118,7 @@ fn everything_survives_on_the_disk_with_ids_that_json_tools_do_not_round() {
     let mut volume = open(root.path()).unwrap();
     volume
         .update(|identity| {
-            identity.join = Some(JoinRecord {
+            identity.join = Some(MemberRecord {
                 member_id: HexId(u64::MAX),
                 cluster_id: HexId(0xab),
             });
@@ -126,7 +126,7 @@ fn everything_survives_on_the_disk_with_ids_that_json_tools_do_not_round() {
                 token: "t".to_owned(),
                 cluster_id: HexId(1 << 63),
             });
-            identity.tombstone = Some(Tombstone {
+            identity.tombstone = Some(MemberRecord {
                 member_id: HexId(3),
                 cluster_id: HexId(4),
             });
@@ -177,7 +177,7 @@ fn unknown_keys_are_dropped_when_their_object_changes() {
     let root = tempfile::tempdir().unwrap();
     let mut expected = of_a_newer_version();
     fs::write(path(root.path()), expected.to_string()).unwrap();
-    let another = JoinRecord {
+    let another = MemberRecord {
         member_id: HexId(0xad),
         cluster_id: HexId(0xcc),
     };

@@ -9,6 +9,7 @@ mod schedule;
 use std::sync::Arc;
 
 use muster_api::crd::sick_member::SickMemberPolicy;
+use muster_api::protocol::status_report::DataHash;
 use muster_membership::comparison::{Comparison, Verdict};
 use muster_membership::{Difference, Observed, Repair, Time, Turn};
 use tokio::sync::{Notify, oneshot};
@@ -19,6 +20,7 @@ use self::schedule::{Run, Schedule};
 use super::hash_check::HashCheck;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::LocalMember;
+use crate::socket::protocol::FromAgent;
 use crate::socket::server::LauncherPhase;
 use crate::volume::Volume;
 
@@ -75,9 +77,10 @@ impl DataCheck {
                 Some(Turn::Claimed(at)) => Some(at),
                 _ => None,
             };
-            self.schedule.note(run, hashes.differs_at(), claimed_at, now);
+            let hashes = hashes.result_of(Some(run.identity));
+            self.schedule.note(run, hashes.differs_at, claimed_at, now);
             if self.pending.is_none() && !is_stopping && self.schedule.begins(now) {
-                self.begin(observed, run, hashes, now);
+                self.begin(observed, run, hashes.hashes, now);
             }
         }
         member.observed.difference.clone_from(&self.difference);
@@ -99,12 +102,12 @@ impl DataCheck {
         self.schedule.due().filter(|due| *due > now)
     }
 
-    fn begin(&mut self, observed: &Observed, run: Run, hashes: &HashCheck, now: Time) {
+    fn begin(&mut self, observed: &Observed, run: Run, own_hashes: Vec<DataHash>, now: Time) {
         let comparer = Comparer {
             ctx: self.ctx.clone(),
             own: run.identity,
             list: observed.local_list.clone(),
-            own_hashes: hashes.hashes(),
+            own_hashes,
             earlier: self.difference.clone(),
             is_thorough: self.schedule.needs_hashes() || self.difference.is_some(),
         };
@@ -156,9 +159,9 @@ impl DataCheck {
         }
         // Without a launcher there is no etcd that could be ready. The core's drain follows the withdrawal.
         _ = if self.difference.as_ref().is_some_and(Difference::is_outvoted) {
-            self.ctx.launcher.send_withdraw()
+            self.ctx.launcher.send(FromAgent::Withdraw)
         } else {
-            self.ctx.launcher.send_admit(plan)
+            self.ctx.launcher.send(FromAgent::Admit { plan })
         };
     }
 

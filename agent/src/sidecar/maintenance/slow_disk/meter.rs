@@ -20,47 +20,31 @@ const PROBES: usize = 9;
 /// limit.
 const PROBE_SPREAD: Duration = Duration::from_millis(100);
 
-/// The local etcd's metrics port.
-#[derive(Debug)]
-pub(super) struct Meter {
-    /// The local etcd's client URL.
-    url: String,
-    metrics: String,
+/// Reads the histogram.
+///
+/// # Errors
+/// etcd does not respond, or has no such metric.
+pub(super) async fn read_histogram(ctx: &Context) -> Result<Histogram> {
+    let page = ctx.etcd_metrics(TIMEOUT).await?;
+    histogram(&page).context("etcd's metrics have no histogram of WAL fsyncs")
 }
 
-impl Meter {
-    pub(super) fn new(ctx: &Context) -> Self {
-        Self {
-            url: ctx.local_url(),
-            metrics: ctx.local_host(METRICS_PORT),
-        }
+/// The median time that etcd takes to return a 404, for which it needs the CPU but no disk and no lock. The agent's
+/// container cannot see the CPU statistics of etcd's.
+///
+/// # Errors
+/// etcd does not respond.
+pub(super) async fn cpu_delay(ctx: &Context) -> Result<Duration> {
+    let metrics = ctx.local_host(METRICS_PORT);
+    let mut delays = [Duration::ZERO; PROBES];
+    for delay in &mut delays {
+        sleep(PROBE_SPREAD.mul_f64(rand::random())).await;
+        let begun = Instant::now();
+        http_get(&metrics, "/", TIMEOUT).await?;
+        *delay = begun.elapsed();
     }
-
-    /// Reads the histogram.
-    ///
-    /// # Errors
-    /// etcd does not respond, or has no such metric.
-    pub(super) async fn histogram(&self) -> Result<Histogram> {
-        let page = MetricsPage::read(&self.url, METRICS_PORT, TIMEOUT).await?;
-        histogram(&page).context("etcd's metrics have no histogram of WAL fsyncs")
-    }
-
-    /// The median time that etcd takes to return a 404, for which it needs the CPU but no disk and no lock. The agent's
-    /// container cannot see the CPU statistics of etcd's.
-    ///
-    /// # Errors
-    /// etcd does not respond.
-    pub(super) async fn cpu_delay(&self) -> Result<Duration> {
-        let mut delays = [Duration::ZERO; PROBES];
-        for delay in &mut delays {
-            sleep(PROBE_SPREAD.mul_f64(rand::random())).await;
-            let begun = Instant::now();
-            http_get(&self.metrics, "/", TIMEOUT).await?;
-            *delay = begun.elapsed();
-        }
-        delays.sort();
-        Ok(delays[PROBES / 2])
-    }
+    delays.sort();
+    Ok(delays[PROBES / 2])
 }
 
 fn histogram(page: &MetricsPage) -> Option<Histogram> {

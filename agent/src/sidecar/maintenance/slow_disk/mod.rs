@@ -16,14 +16,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use muster_api::protocol::status_report::DiskReport;
-use muster_membership::Seat;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 use self::decide::{SlowLeader, hold};
 use self::latency::Latency;
-use self::meter::Meter;
-use super::followers::Followers;
+use super::followers;
 use super::task::Task;
 use crate::kubernetes::events::log::slow_leader_replaced;
 use crate::kubernetes::{EventWriter, WorkloadReader};
@@ -91,9 +89,7 @@ impl SlowDisk {
     pub(super) fn start(ctx: &Arc<Context>, events: EventWriter) -> Self {
         let (sender, state) = watch::channel(DiskState::default());
         let worker = |input| SlowDiskWorker {
-            seat: ctx.seat,
-            meter: Meter::new(ctx),
-            followers: Followers::new(ctx),
+            ctx: ctx.clone(),
             events,
             input,
             state: sender,
@@ -133,9 +129,7 @@ impl SlowDisk {
 
 /// The background task.
 struct SlowDiskWorker {
-    seat: Seat,
-    meter: Meter,
-    followers: Followers,
+    ctx: Arc<Context>,
     events: EventWriter,
     input: watch::Receiver<SlowDiskInput>,
     state: watch::Sender<DiskState>,
@@ -163,11 +157,12 @@ impl SlowDiskWorker {
 
     /// Reads the histogram, and returns whether that completed a sample.
     async fn sample(&self, applied: u64) -> Result<bool> {
-        let (reading, now) = (self.meter.histogram().await?, Instant::now());
+        let reading = meter::read_histogram(&self.ctx).await?;
+        let now = Instant::now();
         let is_slow = self.state.borrow().latency.needs_cpu_delay(reading, now);
         let mut cpu_delay = Duration::ZERO;
         if is_slow {
-            cpu_delay = self.meter.cpu_delay().await?;
+            cpu_delay = meter::cpu_delay(&self.ctx).await?;
             tracing::debug!(?reading, ?cpu_delay, "fsyncs are slow");
         }
         let before = self.state.borrow().latency.published(now);
@@ -189,7 +184,7 @@ impl SlowDiskWorker {
             return Ok(());
         };
         leader.may_transfer().map_err(anyhow::Error::msg)?;
-        let (own, followers) = self.followers.read().await?;
+        let (own, followers) = followers::read(&self.ctx).await?;
         // The reads took time, in which the pod may have begun to terminate.
         let Some(leader) = self.slow_leader() else {
             return Ok(());
@@ -199,9 +194,9 @@ impl SlowDiskWorker {
         // Recorded first, because a transfer that times out may still happen.
         let now = Instant::now();
         self.state.send_modify(|state| state.last_attempt = Some((now, true)));
-        self.followers.transfer_to(own.identity.cluster, to).await?;
+        followers::transfer_to(&self.ctx, own.identity.cluster, to).await?;
         self.state.send_modify(|state| state.last_attempt = Some((now, false)));
-        let event = slow_leader_replaced(self.seat, leader.at_least.latency, &to.name);
+        let event = slow_leader_replaced(self.ctx.seat, leader.at_least.latency, &to.name);
         tracing::info!("{}", event.note);
         self.events.send(event);
         Ok(())

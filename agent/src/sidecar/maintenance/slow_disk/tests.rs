@@ -18,7 +18,7 @@ use std::path::Path;
 
 use muster_api::crd::slow_disk::SlowDiskPolicy;
 use muster_membership::transferee::Transferee;
-use muster_membership::{ClusterId, Me, Member, MemberId, MemberList, Observed, Wanted, Workload};
+use muster_membership::{ClusterId, Me, Member, MemberId, MemberList, Observed, Seat, Wanted, Workload};
 
 use super::latency::Histogram;
 use super::*;

@@ -1,13 +1,11 @@
 //! The long defragmentation of the local member, in a [planned restart](planned_restart).
 
 use anyhow::{Context as _, Result, ensure};
-use muster_api::protocol::names::METRICS_PORT;
 use muster_membership::RestartPurpose;
 use tokio::time::{sleep, timeout};
 
 use super::super::members::{self, RESPONSE_TIMEOUT};
 use super::{elected, restart};
-use crate::net::pod_metrics::MetricsPage;
 use crate::sidecar::context::Context;
 use crate::sidecar::leadership::read_member;
 use crate::sidecar::maintenance::planned_restart::{self, TURN_TIMEOUT, catch_up};
@@ -34,11 +32,7 @@ async fn ensure_space(ctx: &Context) -> Result<()> {
 }
 
 async fn until_no_snapshot_is_sent(ctx: &Context) -> Result<()> {
-    while MetricsPage::at(&ctx.local_host(METRICS_PORT), RESPONSE_TIMEOUT)
-        .await?
-        .snapshots()
-        > 0
-    {
+    while ctx.etcd_metrics(RESPONSE_TIMEOUT).await?.snapshots() > 0 {
         sleep(RESPONSE_TIMEOUT).await;
     }
     Ok(())

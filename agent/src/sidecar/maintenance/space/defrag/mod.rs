@@ -48,7 +48,7 @@ use self::step::{Activity, BATCH, Batch, DefragFacts, DefragStep, INTERVAL};
 use super::members::{self, Member, RESPONSE_TIMEOUT};
 use crate::etcd::DatabaseUsage;
 use crate::sidecar::context::Context;
-use crate::sidecar::maintenance::followers::Followers;
+use crate::sidecar::maintenance::followers;
 use crate::sidecar::maintenance::task::Task;
 use crate::sidecar::member::MemberView;
 use crate::volume::database::largest_run;
@@ -199,7 +199,7 @@ impl DefragWorker {
                     self.ctx.now().since(start),
                 );
             }
-            DefragStep::TransferLeadership => Followers::new(&self.ctx).transfer_leadership().await?,
+            DefragStep::TransferLeadership => followers::transfer_leadership(&self.ctx).await?,
             DefragStep::Defragment(id, _) => {
                 if let Some(member) = facts.members.iter().find(|member| member.id == *id) {
                     return self.defragment(member, facts).await;
