@@ -219,7 +219,7 @@ pub(crate) struct ArchiveArguments {
     #[arg(long, hide = true, default_value = "1m", value_parser = interval)]
     pub(crate) check_interval: Duration,
     /// For tests: the time between rounds of pruning
-    #[arg(long, hide = true, default_value = "10m", value_parser = humantime::parse_duration)]
+    #[arg(long, hide = true, default_value = "10m", value_parser = |text: &str| duration::parse_typed(text).ok_or("expected a duration"))]
     pub(crate) prune_interval: Duration,
 }
 

@@ -6,6 +6,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use muster_api::crd::backup::store::AGE_IDENTITY;
+use muster_api::values::duration;
 
 use crate::error::BackupError;
 
@@ -74,7 +75,7 @@ impl Setting {
     }
 
     pub(super) fn duration(&self) -> Result<Duration, BackupError> {
-        humantime::parse_duration(&self.value).map_err(|_| self.invalid("must be a duration, such as 30s"))
+        duration::parse_typed(&self.value).ok_or_else(|| self.invalid("must be a duration, such as 30s"))
     }
 
     pub(super) fn number<T: FromStr>(&self) -> Result<T, BackupError> {

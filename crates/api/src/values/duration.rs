@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use k8s_openapi::jiff::{Span, SpanRelativeTo};
+
 /// Seconds of each unit.
 pub(crate) const MINUTE: u64 = 60;
 pub(crate) const HOUR: u64 = 60 * MINUTE;
@@ -33,6 +35,16 @@ pub fn parse(text: &str) -> Option<Duration> {
     Duration::try_from_secs_f64(seconds.round()).ok()
 }
 
+/// Reads a duration as people type it, from `100ms` to `1 week 2 days`, without rounding.
+#[must_use]
+pub fn parse_typed(text: &str) -> Option<Duration> {
+    let span: Span = text.trim().to_lowercase().parse().ok()?;
+    span.to_duration(SpanRelativeTo::days_are_24_hours())
+        .ok()?
+        .try_into()
+        .ok()
+}
+
 /// The seconds of one or more numbers, each with one of Go's units.
 pub(crate) fn go_seconds(mut text: &str) -> Option<f64> {
     let mut seconds = 0.0;
@@ -62,4 +74,22 @@ fn is_numeric(sign: char) -> bool {
 
 fn number(text: &str) -> Option<f64> {
     text.chars().all(is_numeric).then(|| text.parse().ok()).flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_typed_duration_may_have_words_and_fractions_of_a_second() {
+        for (text, millis) in [
+            ("100ms", 100),
+            ("2min 30s", 150_000),
+            ("10 Minutes", 600_000),
+            ("1day", 86_400_000),
+        ] {
+            assert_eq!(parse_typed(text), Some(Duration::from_millis(millis)), "{text}");
+        }
+        assert_eq!(["30", "-1s", "soon"].map(parse_typed), [None; 3]);
+    }
 }

@@ -3,7 +3,7 @@
 use k8s_openapi::jiff::Timestamp;
 use muster_api::protocol::rollback::order::Source;
 use muster_api::values::restore_target::{RestoreTarget, TargetError};
-use muster_api::values::time;
+use muster_api::values::{duration, time};
 
 const MONTHS: [&str; 12] = [
     "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
@@ -69,10 +69,10 @@ pub(super) fn parse(text: &str, now: Timestamp) -> Result<Target, String> {
 
 /// Reads `10m ago` and `-10m`.
 fn ago(text: &str, now: Timestamp) -> Option<Timestamp> {
-    let duration = text.strip_suffix(" ago").or_else(|| text.strip_prefix('-'))?;
-    // The library reads `10M` as months.
-    let duration = humantime::parse_duration(&duration.to_lowercase()).ok()?;
-    now.checked_sub(duration).ok().map(time::whole_millis)
+    let span = text.strip_suffix(" ago").or_else(|| text.strip_prefix('-'))?;
+    now.checked_sub(duration::parse_typed(span)?)
+        .ok()
+        .map(time::whole_millis)
 }
 
 /// Reads the output of `date` and `date -R` in English, whose locales order the fields differently. `None` for other text.
