@@ -9,6 +9,7 @@
 //! `stored/pin.txt` has its source. `stored/recovering-configmap.json` is the birth record of a recovery that has begun,
 //! and `stored/outage-configmap.json` one with quorum checks. `stored/kept-secret.json` is the Secret of that chart release's password.
 //! `stored/archive` is from a volume whose member has set other data aside, without etcd's own files.
+//! `stored/encrypted` has a continuous backup for each kind of age key, and the identities, which protect nothing else.
 //! `tests/deploy/chart/released_test.go` writes and checks the fixtures of the charts.
 
 #![allow(clippy::missing_panics_doc, reason = "these functions are assertions")]

@@ -58,6 +58,26 @@ async fn each_point_of_a_released_continuous_backup_has_its_keys() {
     }
 }
 
+#[tokio::test]
+async fn a_released_backup_opens_with_each_kind_of_key() {
+    for folder in muster_test_compatibility::paths("stored/encrypted") {
+        for kind in ["classic", "post-quantum"] {
+            let world = World::with_store(&format!("file://{}", folder.join("store").display()));
+            world.set(
+                "age-identity",
+                &muster_test_compatibility::read(&folder.join("age-identity")),
+            );
+            let file = world.path("fetched.db");
+            let fetch = ["fetch", "--latest-of", &format!("prod/{kind}"), file.to_str().unwrap()];
+            world.run(&fetch).await.unwrap();
+            let database = String::from_utf8_lossy(&std::fs::read(&file).unwrap()).into_owned();
+            for place in ["snapshot", "segment"] {
+                assert!(database.contains(&format!("/{kind}/in-{place}")), "{kind}, {place}");
+            }
+        }
+    }
+}
+
 /// The CronJob of a release with a password saved two snapshots, and `/shop/later` was written between them.
 #[tokio::test]
 async fn the_store_of_a_released_chart_restores_its_latest_snapshot_with_the_password() {
