@@ -69,7 +69,9 @@ impl<'a> Keys<'a> {
             let file = identity_file(self.settings)?.display().to_string();
             read_identities(vec![file], None, &mut StdinGuard::new(true)).map_err(|error| {
                 unusable_identity(&format!(
-                    "{error}. It must be the file that age-keygen wrote, without indentation, or an SSH key in OpenSSH's format"
+                    "{error}. It must hold the private key as age-keygen wrote it: in UTF-8 without a byte order mark, and without \
+                     spaces around a line. For an SSH key that begins with BEGIN PRIVATE KEY, convert a copy with \
+                     `ssh-keygen -p -N '' -f FILE`"
                 ))
             })
         });
@@ -111,7 +113,7 @@ fn failure(error: DecryptError, damaged: impl FnOnce(std::io::Error) -> BackupEr
     match error {
         DecryptError::Io(error) => damaged(error),
         DecryptError::NoMatchingKeys => {
-            unusable_identity(&"no identity matched: it needs the private key of a recipient")
+            unusable_identity(&"no identity matched: it needs the private key of a recipient, without a passphrase")
         }
         DecryptError::KeyDecryptionFailed
         | DecryptError::ExcessiveWork { .. }

@@ -53,7 +53,7 @@ const HINTS: [(&str, &str); 21] = [
     ("BadSignature", UNKNOWN_CA),
     (
         "not valid for name",
-        "the certificate is for another name: use that one in the endpoint, or add this one to the certificate's subjectAltName",
+        "the certificate is for another name: add the endpoint's host to its subjectAltName, or use one of its names in the endpoint",
     ),
     (
         "certificate expired",
@@ -75,7 +75,7 @@ const HINTS: [(&str, &str); 21] = [
     ),
     ("407 Proxy", "put the user and password into the proxy's URL"),
 ];
-const UNKNOWN_CA: &str = "the CA is unknown: put the CA certificate of the store or the proxy, or its self-signed certificate, into the Secret as ca.crt";
+const UNKNOWN_CA: &str = "the CA is unknown: put the CA certificate of the store or the proxy, or its self-signed certificate, into the Secret as ca.crt, or into the directory of --settings";
 const ALGORITHM: &str = "the server uses an unsupported algorithm, such as P-521, ECDSA with SHA-512, or SHA-1: give it and its CAs RSA, P-256 or P-384 keys, and sign with SHA-256";
 const REGION: &str = "set AWS_REGION to the bucket's region";
 /// S3's error code for data that does not match its checksum.
