@@ -62,7 +62,8 @@ mod tests {
 
     #[test]
     fn a_released_stateful_set_is_taken_over_and_keeps_its_pods() {
-        for directory in paths("stored") {
+        for file in paths("stored/statefulset.json") {
+            let directory = file.with_file_name("");
             let set = stored(&directory, "statefulset");
             let observed = ObservedCluster {
                 cluster: stored(&directory, "etcdcluster"),
