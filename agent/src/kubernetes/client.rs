@@ -4,11 +4,8 @@
 //! pod needs neither, and they would be 25% of the executable. The kubelet rotates the token and the CA bundle, so the
 //! token is read for each request and the bundle for each connection.
 
-use std::future::ready;
 use std::path::{Path, PathBuf};
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
@@ -23,12 +20,12 @@ use kube::client::Body;
 use kube::client::middleware::BaseUriLayer;
 use kube::client::retry::RetryPolicy;
 use kube::{Client, Config};
+use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
-use rustls::{ClientConfig, RootCertStore};
 use tokio::net::TcpStream;
 use tower::retry::RetryLayer;
-use tower::{BoxError, Service, ServiceBuilder};
+use tower::{BoxError, ServiceBuilder, ServiceExt as _, service_fn};
 
 use super::clock::ApiClock;
 use crate::net::request_counts::RequestCounts;
@@ -56,7 +53,7 @@ fn client(config: Config, read_timeout: Duration, clock: ApiClock, counts: Reque
     http.enforce_http(false);
     http.set_nodelay(true);
     let ca_file = config.root_cert_file;
-    let mut connector = TimeoutConnector::new(Connector { http, ca_file });
+    let mut connector = TimeoutConnector::new(service_fn(move |url| open(http.clone(), ca_file.clone(), url)));
     connector.set_connect_timeout(config.connect_timeout);
     connector.set_write_timeout(config.write_timeout);
     connector.set_read_timeout(Some(read_timeout));
@@ -100,43 +97,22 @@ fn with_token(mut request: Request<Body>, file: Option<&Path>) -> Request<Body> 
     request
 }
 
-/// Connects to the API server.
-#[derive(Clone)]
-struct Connector {
+/// Connects to the API server. `ca_file` is the path of its CA bundle.
+async fn open(
     http: HttpConnector,
-    /// The path of the API server's CA bundle.
     ca_file: Option<PathBuf>,
-}
-
-impl Connector {
-    fn tls(&self) -> anyhow::Result<ClientConfig> {
-        let mut trusted = RootCertStore::empty();
-        if let Some(file) = &self.ca_file {
-            let text = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
-            for authority in CertificateDer::pem_slice_iter(&text) {
-                trusted.add(authority?)?;
-            }
-        }
-        let config = muster_http::crypto::client().with_root_certificates(trusted);
-        Ok(config.with_no_client_auth())
-    }
-}
-
-impl Service<Uri> for Connector {
-    type Response = MaybeHttpsStream<TokioIo<TcpStream>>;
-    type Error = BoxError;
-    type Future = Pin<Box<dyn Future<Output = Result<Self::Response, BoxError>> + Send>>;
-
-    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), BoxError>> {
-        self.http.poll_ready(cx).map_err(BoxError::from)
-    }
-
-    fn call(&mut self, url: Uri) -> Self::Future {
-        match self.tls() {
-            Ok(config) => HttpsConnector::from((self.http.clone(), Arc::new(config))).call(url),
-            Err(error) => Box::pin(ready(Err(error.into()))),
+    url: Uri,
+) -> Result<MaybeHttpsStream<TokioIo<TcpStream>>, BoxError> {
+    let mut trusted = RootCertStore::empty();
+    if let Some(file) = ca_file {
+        let text = std::fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
+        for authority in CertificateDer::pem_slice_iter(&text) {
+            trusted.add(authority?)?;
         }
     }
+    let config = muster_http::crypto::client().with_root_certificates(trusted);
+    let https = HttpsConnector::from((http, Arc::new(config.with_no_client_auth())));
+    https.oneshot(url).await
 }
 
 #[cfg(test)]

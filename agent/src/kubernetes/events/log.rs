@@ -161,26 +161,11 @@ pub(crate) fn history_shortened(seat: Seat, kept: Duration, warning: bool) -> Se
     }
 }
 
-/// The Event for a root password that is unusable or that etcd rejects.
-pub(crate) fn authentication_unsettled(seat: Seat, why: &str) -> SeatEvent {
-    SeatEvent::warning(seat, Reason::AuthenticationUnsettled, why)
-}
-
-/// The Event for a member whose data is not that of a majority.
-pub(crate) fn members_differ(seat: Seat, note: String) -> SeatEvent {
-    SeatEvent::warning(seat, Reason::MembersDiffer, note)
-}
-
-/// The Event for such a member's data, which is now in `directory`.
+/// The Event for a member's data that is not that of a majority, and is now in `directory`.
 pub(crate) fn other_data_set_aside(seat: Seat, why: &str, directory: &Path) -> SeatEvent {
     let directory = directory.display();
     let note = format!("{why}; the old data, with the writes that only it had, is in {directory}");
     SeatEvent::warning(seat, Reason::DataSetAside, note)
-}
-
-/// The Event for a mounted certificate that does not verify.
-pub(crate) fn certificate_unusable(seat: Seat, why: &str) -> SeatEvent {
-    SeatEvent::warning(seat, Reason::CertificateUnusable, why)
 }
 
 /// The Event for a full database that the agents cannot free, with the `cause` of that.

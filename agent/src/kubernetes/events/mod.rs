@@ -35,7 +35,7 @@ impl SeatEvent {
         }
     }
 
-    fn warning(seat: Seat, reason: Reason, note: impl Into<String>) -> Self {
+    pub(crate) fn warning(seat: Seat, reason: Reason, note: impl Into<String>) -> Self {
         Self {
             warning: true,
             ..Self::normal(seat, reason, note)

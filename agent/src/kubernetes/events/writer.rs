@@ -64,7 +64,7 @@ async fn write(
     while let Some(seat_event) = queue.recv().await {
         let known = tokio::time::timeout(SUBJECT_TIMEOUT, subject.wait_for(Option::is_some)).await;
         let known = known.ok().and_then(Result::ok).and_then(|subject| subject.clone());
-        let about = known.unwrap_or_else(|| own_pod(&config));
+        let about = known.unwrap_or_else(|| pod(&config, &config.pod));
         let event = event(&config, &seat_event);
         let attempt = || async {
             let recorder = recorder();
@@ -77,19 +77,14 @@ async fn write(
     }
 }
 
-fn own_pod(config: &Config) -> ObjectReference {
-    ObjectReference {
-        uid: Some(config.pod_uid.clone()),
-        ..pod(config, &config.pod)
-    }
-}
-
+/// A reference to a pod. Only the UID of this one is known.
 fn pod(config: &Config, name: &str) -> ObjectReference {
     ObjectReference {
         api_version: Some("v1".into()),
         kind: Some("Pod".into()),
         name: Some(name.to_owned()),
         namespace: Some(config.namespace.clone()),
+        uid: (name == config.pod).then(|| config.pod_uid.clone()),
         ..ObjectReference::default()
     }
 }
@@ -97,11 +92,6 @@ fn pod(config: &Config, name: &str) -> ObjectReference {
 /// Converts the Event to kube's type, with the seat's pod as the related object.
 fn event(config: &Config, event: &SeatEvent) -> Event {
     let name = config.names().pod(event.seat.0);
-    let related = if name == config.pod {
-        own_pod(config)
-    } else {
-        pod(config, &name)
-    };
     let note = muster_api::event_note(&format!("{name}: {}", event.note));
     Event {
         type_: if event.warning {
@@ -112,7 +102,7 @@ fn event(config: &Config, event: &SeatEvent) -> Event {
         reason: event.reason.name().to_owned(),
         note: Some(note),
         action: "Membership".to_owned(),
-        secondary: Some(related),
+        secondary: Some(pod(config, &name)),
     }
 }
 

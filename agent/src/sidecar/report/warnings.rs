@@ -5,7 +5,7 @@ use muster_membership::{Observed, Reason, Time, advice, other_data};
 
 use super::state::SeatState;
 use crate::kubernetes::events::SeatEvent;
-use crate::kubernetes::events::log::{authentication_unsettled, certificate_unusable, database_full, members_differ};
+use crate::kubernetes::events::log::database_full;
 use crate::sidecar::maintenance::Maintenance;
 
 /// The Events for the seat's present faults.
@@ -22,17 +22,17 @@ pub(super) fn of_seat(
         .alarmed_at
         .map(|_| format!("etcd's CORRUPT alarm names this member; {}", advice::replace(me)));
     if let Some(why) = other_data::describe(observed).or(alarm) {
-        events.push(members_differ(me.seat, why));
+        events.push(SeatEvent::warning(me.seat, Reason::MembersDiffer, why));
     }
     if state.reason == Some(Reason::CertificateUnusable) {
-        events.push(certificate_unusable(me.seat, &state.why));
+        events.push(SeatEvent::warning(me.seat, Reason::CertificateUnusable, &state.why));
     }
     // The operator puts the others into the cluster's conditions.
     if installer == Installer::Operator {
         return events;
     }
     if state.reason == Some(Reason::AuthenticationUnsettled) {
-        events.push(authentication_unsettled(me.seat, &state.why));
+        events.push(SeatEvent::warning(me.seat, Reason::AuthenticationUnsettled, &state.why));
     } else if let Some(cause) = maintenance.space.why_still_full(now) {
         events.push(database_full(me.seat, &cause));
     }

@@ -211,6 +211,7 @@ fn corrupt_data_is_reported_and_routine_steps_are_not() {
 fn another_cure_for_a_certificate_is_no_repeat() {
     let mut log = EventLog::default();
     let notes = ["issue them again", "issue them again", "restart the members"];
-    let sent = notes.map(|note| log.is_new(&certificate_unusable(Seat(0), note), Time(0)));
+    let events = notes.map(|note| SeatEvent::warning(Seat(0), Reason::CertificateUnusable, note));
+    let sent = events.map(|event| log.is_new(&event, Time(0)));
     assert_eq!(sent, [true, false, true]);
 }
