@@ -19,7 +19,6 @@ use crate::socket::server::{DefragRequest, LeaveRequest};
 use crate::wording;
 
 /// The agent of one seat.
-#[derive(Debug)]
 pub(super) struct Agent {
     ctx: Arc<Context>,
     member: LocalMember,

@@ -26,6 +26,8 @@ pub(crate) struct Context {
     pub(crate) config: Config,
     pub(crate) names: Names,
     pub(crate) seat: Seat,
+    /// The additional etcd flags, which are the same for all members.
+    pub(crate) options: Vec<String>,
     pub(crate) launcher: LauncherHandle,
     pub(crate) api: Kubernetes,
     pub(crate) workload: Arc<WorkloadReader>,
@@ -46,7 +48,7 @@ impl Context {
     /// Creates the context and starts its clock.
     ///
     /// # Errors
-    /// The pod's name has no StatefulSet ordinal.
+    /// The pod's name has no StatefulSet ordinal, or the etcd options cannot be parsed.
     pub(crate) fn new(
         config: Config,
         launcher: LauncherHandle,
@@ -57,6 +59,7 @@ impl Context {
         Ok(Self {
             names: config.names(),
             seat: Seat(config.seat()?),
+            options: config.options()?,
             launcher,
             birth: BirthStore::new(api.clone()),
             watched_record: watch::Sender::default(),
@@ -150,7 +153,7 @@ impl Context {
     pub(crate) fn settings(&self) -> LastGood {
         LastGood {
             image: self.config.etcd_image.clone(),
-            options: self.config.options().unwrap_or_default(),
+            options: self.options.clone(),
         }
     }
 

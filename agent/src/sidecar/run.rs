@@ -83,7 +83,7 @@ async fn start(config: Config) -> anyhow::Result<(Agent, WakeUps)> {
         &publisher,
     )
     .await?;
-    let maintenance = Maintenance::start(&ctx, &publisher, &events, wake_ups.compared.clone())?;
+    let maintenance = Maintenance::start(&ctx, &publisher, &events, wake_ups.compared.clone());
     let sickness = Sickness::start(&ctx, events.clone(), metrics.sick_restarts.clone());
     let reporter = Reporter::start(ctx.clone(), publisher, events, report_sender, sickness.outcome());
     let agent = Agent::new(

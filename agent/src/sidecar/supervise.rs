@@ -38,7 +38,7 @@ pub(crate) fn supervise(args: &[OsString]) -> io::Result<()> {
     let mut backoff = Backoff::new(INITIAL_BACKOFF, MAX_BACKOFF);
     loop {
         let born = Instant::now();
-        let pause = match spawn(args) {
+        let problem = match spawn(args) {
             Ok(pid) => {
                 let ended = wait_for_worker(pid, &signals)?;
                 if signals.end() {
@@ -47,19 +47,12 @@ pub(crate) fn supervise(args: &[OsString]) -> io::Result<()> {
                 if born.elapsed() >= STABLE_UPTIME {
                     backoff.reset();
                 }
-                let pause = backoff.pause();
-                tracing::error!(
-                    "the agent exited with status {}; restarting in {pause:?}",
-                    ended.status()
-                );
-                pause
+                format!("the agent exited with status {}; restarting", ended.status())
             }
-            Err(error) => {
-                let pause = backoff.pause();
-                tracing::error!("cannot run the agent: {error}; retrying in {pause:?}");
-                pause
-            }
+            Err(error) => format!("cannot run the agent: {error}; retrying"),
         };
+        let pause = backoff.pause();
+        tracing::error!("{problem} in {pause:?}");
         let until = Instant::now() + pause;
         while !signals.end() {
             let left = until.saturating_duration_since(Instant::now());

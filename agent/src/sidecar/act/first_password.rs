@@ -9,7 +9,7 @@ use muster_api::protocol::snapshot_source::SnapshotSource;
 use super::Executor;
 use super::start::archive_interrupted_start;
 use crate::pod::root_password::LENGTHS;
-use crate::sidecar::flags::{SeatFlags, restore_args};
+use crate::sidecar::flags::{SeatFlags, restore_order};
 use crate::sidecar::member::{LocalMember, opened};
 use crate::socket::protocol::RestoreOrder;
 use crate::volume::root_user;
@@ -32,7 +32,7 @@ impl Executor {
 
     /// Gives root that password in the database that a recovery has kept. It is changed in a copy, because the file is also the
     /// archive's.
-    pub(super) fn set_recovered_password(&self, member: &LocalMember, options: &[String]) -> anyhow::Result<()> {
+    pub(super) fn set_recovered_password(&self, member: &LocalMember) -> anyhow::Result<()> {
         let source = member.identity().and_then(|identity| identity.restored_from.as_ref());
         if !source.is_some_and(SnapshotSource::is_of_volume) {
             return Ok(());
@@ -42,7 +42,7 @@ impl Executor {
         };
         let copy = snapshot.with_extension("part");
         std::fs::copy(&snapshot, &copy).context("cannot copy the database to set the root password")?;
-        root_user::set_password(&copy, &password, options)?;
+        root_user::set_password(&copy, &password, &self.ctx.options)?;
         std::fs::File::open(&copy)?.sync_all()?;
         std::fs::rename(&copy, &snapshot)?;
         if let Some(session) = self.ctx.etcd.session() {
@@ -89,9 +89,6 @@ impl Executor {
             archive_interrupted_start(member)?;
         }
         let made = opened(&mut member.volume)?.restored();
-        Ok(Some(RestoreOrder {
-            args: restore_args(seat.name, seat.peer_url, token, &file, &made, 0),
-            made,
-        }))
+        Ok(Some(restore_order(seat.name, seat.peer_url, token, &file, made, 0)))
     }
 }

@@ -242,7 +242,7 @@ impl Executor {
         volume.check_space_for_copies(copies)?;
         if member.observed.disk.foreign {
             database::check_version(&volume.database(), &self.ctx.config.etcd_image)?;
-            database::check_quota(&volume.database(), QUOTA.of(&self.ctx.config.options()?))?;
+            database::check_quota(&volume.database(), QUOTA.of(&self.ctx.options))?;
         }
         self.note_claim(member, token, cluster)?;
         let claim = Claim {

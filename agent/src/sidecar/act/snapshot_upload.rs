@@ -379,7 +379,7 @@ impl Executor {
         );
         let etcd = TargetEtcd {
             image: self.ctx.config.etcd_image.clone(),
-            options: self.ctx.config.options().unwrap_or_default(),
+            options: self.ctx.options.clone(),
             client: self.ctx.etcd.clone(),
             rollback: rollback.map(str::to_owned),
         };

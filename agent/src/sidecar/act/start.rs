@@ -10,10 +10,10 @@ use muster_membership::{Birth, FirstStart, StartPlan, founding_cluster_id};
 use super::Executor;
 use super::volume::archives_are_in_the_way;
 use super::volume::prune_archives;
-use crate::sidecar::clock::wall_clock;
 use crate::sidecar::flags::client_auth;
-use crate::sidecar::flags::{SeatFlags, restore_args, start_flags};
+use crate::sidecar::flags::{SeatFlags, restore_order, start_flags};
 use crate::sidecar::member::LocalMember;
+use crate::sidecar::member::archive::archive_with;
 use crate::sidecar::member::opened;
 use crate::socket::protocol::{RestoreOrder, StartOrder};
 use crate::volume::database;
@@ -48,8 +48,8 @@ impl Executor {
             }
         }
         let beside_others = has_external_members(member, plan)?;
-        let own_token_key = self.own_token_key(member, plan)?;
-        let (options, data_dir) = (self.ctx.config.options()?, self.ctx.config.data_dir());
+        let own_key = self.own_token_key(member, plan)?;
+        let data_dir = self.ctx.config.data_dir();
         let common_name = self.ctx.names.member_common_name(&self.ctx.config.namespace);
         let peer_url = member.observed.me.peer_url.clone();
         let seat = SeatFlags {
@@ -61,13 +61,13 @@ impl Executor {
             peer_url: &peer_url,
             http_port: self.ctx.config.http_port,
             ipv6: self.ctx.config.pod_ip.is_ipv6(),
-            options: &options,
+            options: &self.ctx.options,
         };
-        let mut args = client_auth::prepare(seat.certificates, self.ctx.config.run_dir(), &options, own_token_key)?;
+        let mut args = client_auth::prepare(seat.certificates, self.ctx.config.run_dir(), seat.options, own_key)?;
         args.extend(start_flags(seat, plan));
         let restore = match plan {
             StartPlan::New { token, from_snapshot } if *from_snapshot && !install_prepared(member)? => {
-                self.set_recovered_password(member, &options)?;
+                self.set_recovered_password(member)?;
                 Some(self.restore_order(member, seat, token)?)
             }
             StartPlan::New {
@@ -152,10 +152,7 @@ impl Executor {
         let bump = first
             .context("the first revision is not recorded")?
             .saturating_sub(last);
-        Ok(RestoreOrder {
-            args: restore_args(seat.name, seat.peer_url, token, &snapshot, &made, bump),
-            made,
-        })
+        Ok(restore_order(seat.name, seat.peer_url, token, &snapshot, made, bump))
     }
 }
 
@@ -204,26 +201,17 @@ fn snapshot_source(member: &LocalMember) -> anyhow::Result<SnapshotSource> {
 
 /// Archives the files of an etcd that was stopped before its first commit.
 pub(super) fn archive_interrupted_start(member: &mut LocalMember) -> anyhow::Result<()> {
-    let volume = opened(&mut member.volume)?;
-    let found = volume.wal_metadata()?;
-    let archiving = Archiving {
-        reason: "unborn".into(),
-        why: "etcd was stopped before it committed anything: restarting the bootstrap".into(),
-        at: wall_clock(),
-        member_id: found.map(|m| m.node_id),
-        cluster_id: found.map(|m| m.cluster_id),
-        random: rand::random(),
-        discarded_corrupt: member.observed.disk.corrupt_before,
-    };
-    match volume.archive_unborn(archiving) {
-        Ok(_) => tracing::info!("archived a WAL that has no commits"),
-        Err(error) => {
-            // Reopening the volume completes the interrupted archiving.
-            member.volume = None;
-            return Err(error.into());
-        }
-    }
-    if let Err(error) = volume.prune_unborn() {
+    let found = opened(&mut member.volume)?.wal_metadata()?;
+    let why = "etcd was stopped before it committed anything: restarting the bootstrap";
+    archive_with(member, "unborn".into(), why, false, |volume, archiving| {
+        volume.archive_unborn(Archiving {
+            member_id: found.map(|wal| wal.node_id),
+            cluster_id: found.map(|wal| wal.cluster_id),
+            ..archiving
+        })
+    })?;
+    tracing::info!("archived a WAL that has no commits");
+    if let Err(error) = opened(&mut member.volume)?.prune_unborn() {
         tracing::warn!(%error, "failed to delete older WALs that have no commits");
     }
     member.observed.disk.leftovers = false;

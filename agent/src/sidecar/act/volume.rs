@@ -63,8 +63,10 @@ impl Executor {
 
 /// Records in the identity file which etcd versions can read the data, and checks the free space again.
 pub(crate) fn record_storage(member: &mut LocalMember, marker: Option<WalMarker>) {
-    if let Some(marker) = marker {
-        note_wal_marker(member, marker);
+    // The index from which the WAL is free of etcd 3.5 entries.
+    if let Some(WalMarker(from)) = marker {
+        let what = "on the volume whether the WAL has etcd 3.5 entries";
+        record(member, what, |id| id.log_without_3_5_from = from);
     }
     note_storage_version(member);
     note_full_disk(member);
@@ -136,12 +138,6 @@ fn note_storage_version(member: &mut LocalMember) {
             id.storage_version = Some(version.to_string())
         });
     }
-}
-
-/// Records the index from which the WAL is free of etcd 3.5 entries.
-fn note_wal_marker(member: &mut LocalMember, WalMarker(from): WalMarker) {
-    let what = "on the volume whether the WAL has etcd 3.5 entries";
-    record(member, what, |id| id.log_without_3_5_from = from);
 }
 
 /// Writes the identity file if `change` makes a difference. A failure is only logged.

@@ -23,7 +23,7 @@
 
 pub(super) mod client_auth;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use muster_api::crd::compaction::{USUAL_COMPACTION, has_default_compaction};
 use muster_api::protocol::names::{CLIENT_PORT, Certificate, METRICS_PORT};
@@ -31,6 +31,7 @@ use muster_membership::StartPlan;
 
 use crate::net::address::host_of;
 use crate::pod::certificates::Certificates;
+use crate::socket::protocol::RestoreOrder;
 
 /// The part of the flags that is the same for every start of a seat.
 #[derive(Debug, Clone, Copy)]
@@ -123,16 +124,16 @@ fn client_listeners(seat: SeatFlags<'_>, any: &str) -> (String, Option<String>) 
     }
 }
 
-/// Returns the `etcdutl` arguments that restore a snapshot to a data directory. The member and cluster IDs are those
+/// Returns the order for `etcdutl` to restore a snapshot to a data directory. The member and cluster IDs are those
 /// that etcd would derive from the same URL and token. `bump` is added to the revision.
-pub(crate) fn restore_args(
+pub(crate) fn restore_order(
     name: &str,
     peer_url: &str,
     token: &str,
     snapshot: &Path,
-    made: &Path,
+    made: PathBuf,
     bump: u64,
-) -> Vec<String> {
+) -> RestoreOrder {
     // An uploaded snapshot has a trailing hash for `etcdutl` to verify. A member's database file has none, and
     // neither has a snapshot in which the agent has set root's password.
     let hashed = snapshot.metadata().is_ok_and(|file| file.len() % 512 != 0);
@@ -150,7 +151,7 @@ pub(crate) fn restore_args(
     if bump > 0 {
         args.extend([format!("--bump-revision={bump}"), "--mark-compacted".into()]);
     }
-    args
+    RestoreOrder { args, made }
 }
 
 /// The flags that require mutual TLS from clients and peers. The peer client certificate differs from the peer server

@@ -11,7 +11,6 @@ use muster_membership::{Launcher, Seat};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::task::Task;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
@@ -20,23 +19,14 @@ const MAX_UNAPPLIED: u64 = 5_000;
 /// The interval between checks, and the timeout of each.
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// The task, which is active while etcd runs but takes no writes.
-#[derive(Debug)]
-pub(super) struct AppliedIndex(Task<bool>);
-
-impl AppliedIndex {
-    pub(super) fn start(ctx: &Arc<Context>) -> Self {
-        Self(Task::spawn(|is_stalled| follow_snapshots(ctx.clone(), is_stalled)))
-    }
-
-    pub(super) fn update(&self, view: &MemberView<'_>) {
-        let takes_writes = view.observed.local.fresh(view.now).is_some() && view.usage.unapplied <= MAX_UNAPPLIED;
-        self.0.set(view.observed.launcher == Launcher::Running && !takes_writes);
-    }
+/// The task's input. It is active while etcd runs but takes no writes.
+pub(super) fn is_stalled(view: &MemberView<'_>) -> bool {
+    let takes_writes = view.observed.local.fresh(view.now).is_some() && view.usage.unapplied <= MAX_UNAPPLIED;
+    view.observed.launcher == Launcher::Running && !takes_writes
 }
 
 /// Causes at most one entry for each snapshot.
-async fn follow_snapshots(ctx: Arc<Context>, mut is_stalled: watch::Receiver<bool>) {
+pub(super) async fn run(ctx: Arc<Context>, mut is_stalled: watch::Receiver<bool>) {
     let mut handled = None;
     while is_stalled.wait_for(|is_stalled| *is_stalled).await.is_ok() {
         sleep(INTERVAL).await;

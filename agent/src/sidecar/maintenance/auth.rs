@@ -57,7 +57,7 @@ struct AuthReconciler {
 
 /// The task's input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct AuthInput {
+pub(super) struct AuthInput {
     desired: AuthWish,
     /// `Some` if the users were restored from the snapshot in the spec. Anyone with that snapshot can read all of its
     /// data anyway, so the agents take over without the old password.
@@ -119,50 +119,38 @@ enum AuthError {
     Etcd(#[from] Failure),
 }
 
-/// Keeps etcd's authentication in the requested state.
-#[derive(Debug)]
-pub(super) struct Auth {
-    workload: Arc<WorkloadReader>,
-    /// The requested state; `None` unless this is the leader's agent.
-    task: Task<Option<AuthInput>>,
+/// Starts the task that keeps etcd's authentication in the requested state. It publishes its result to `status`.
+pub(super) fn start(ctx: &Context, status: watch::Sender<Option<AuthStatus>>) -> Task<Option<AuthInput>> {
+    let reconciler = AuthReconciler {
+        etcd: ctx.etcd.clone(),
+        workload: ctx.workload.clone(),
+        url: ctx.local_url(),
+        user: ctx.names.member_common_name(&ctx.config.namespace),
+        pod: ctx.config.pod.clone(),
+        namespace: ctx.config.namespace.clone(),
+        secret: ctx.names.root_password(),
+        certificates: ctx.config.certificates.clone(),
+        known: AuthState::default(),
+    };
+    Task::spawn(|requested| reconciler.run(requested, status))
 }
 
-impl Auth {
-    /// Starts the task, which publishes its result to `status`.
-    pub(super) fn start(ctx: &Context, status: watch::Sender<Option<AuthStatus>>) -> Self {
-        let reconciler = AuthReconciler {
-            etcd: ctx.etcd.clone(),
-            workload: ctx.workload.clone(),
-            url: ctx.local_url(),
-            user: ctx.names.member_common_name(&ctx.config.namespace),
-            pod: ctx.config.pod.clone(),
-            namespace: ctx.config.namespace.clone(),
-            secret: ctx.names.root_password(),
-            certificates: ctx.config.certificates.clone(),
-            known: AuthState::default(),
-        };
-        Self {
-            workload: ctx.workload.clone(),
-            task: Task::spawn(|requested| reconciler.run(requested, status)),
-        }
-    }
-
-    /// Passes the requested state to the task. A migration can be rolled back, so it changes nothing while old members remain.
-    pub(super) fn update(&self, view: &MemberView<'_>) {
-        let desired = if view.migrates() {
-            AuthWish::Nothing
-        } else {
-            self.workload.settings().auth
-        };
-        let founder = view.volume.map(|volume| volume.identity());
-        let founder =
-            founder.filter(|it| it.restored_from.is_some() && view.observed.known_record().is_some_and(is_restored));
-        let restored = founder.map(|it| Restored {
-            own_token_key: it.own_token_key,
-        });
-        let is_active = view.leads && !self.workload.is_of_chart();
-        self.task.set(is_active.then_some(AuthInput { desired, restored }));
-    }
+/// The requested state; `None` unless this is the leader's agent. A migration can be rolled back, so it changes nothing while old
+/// members remain.
+pub(super) fn input(ctx: &Context, view: &MemberView<'_>) -> Option<AuthInput> {
+    let desired = if view.migrates() {
+        AuthWish::Nothing
+    } else {
+        ctx.workload.settings().auth
+    };
+    let founder = view.volume.map(|volume| volume.identity());
+    let is_of_snapshot = view.observed.known_record().is_some_and(is_restored);
+    let founder = founder.filter(|founder| founder.restored_from.is_some() && is_of_snapshot);
+    let restored = founder.map(|founder| Restored {
+        own_token_key: founder.own_token_key,
+    });
+    let is_active = view.leads && !ctx.workload.is_of_chart();
+    is_active.then_some(AuthInput { desired, restored })
 }
 
 impl AuthReconciler {

@@ -17,8 +17,6 @@ use muster_membership::Workload;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::task::Task;
-use crate::kubernetes::WorkloadReader;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 use crate::sidecar::member::last_reports;
@@ -28,7 +26,7 @@ const INTERVAL: Duration = Duration::from_secs(5);
 
 /// A request to etcd.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum DowngradeStep {
+pub(super) enum DowngradeStep {
     Enable(MinorVersion),
     Cancel,
 }
@@ -50,46 +48,24 @@ struct DowngradeFacts {
     settled: bool,
 }
 
-/// Enables and cancels etcd's downgrade.
-#[derive(Debug)]
-pub(super) struct Downgrade {
-    workload: Arc<WorkloadReader>,
-    task: Task<Option<DowngradeStep>>,
-}
-
-impl Downgrade {
-    /// Starts the task.
-    pub(super) fn start(ctx: &Arc<Context>) -> Self {
-        Self {
-            workload: ctx.workload.clone(),
-            task: Task::spawn(|step| send_steps(ctx.clone(), step)),
-        }
-    }
-
-    /// Passes the request that is due to the task, if this is the leader's agent.
-    pub(super) fn update(&self, view: &MemberView<'_>) {
-        self.task.set(self.due(view).filter(|_| view.leads));
-    }
-
-    fn due(&self, view: &MemberView<'_>) -> Option<DowngradeStep> {
-        let list = view.observed.local_list.as_ref()?;
-        let Some(Workload::Wants(wanted)) = view.observed.hint else {
-            return None;
-        };
-        let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
-        let facts = DowngradeFacts {
-            asked: self.workload.settings().downgrade,
-            enabled: view.release.downgrade_target.is_some()
-                || last_reports(view.observed).any(|report| report.downgrades),
-            storage: view.release.storage,
-            oldest: view.release.minor().into_iter().chain(view.oldest_version).min(),
-            complete: wanted.seats().all(votes),
-            settled: list.members.len() <= wanted.0 as usize,
-        };
-        // Without an operator, an administrator may have enabled the downgrade, so it is not cancelled.
-        let owned = self.workload.cluster().borrow().is_some();
-        next(facts).filter(|step| owned || *step != DowngradeStep::Cancel)
-    }
+/// The task's input: the request that is due, if this is the leader's agent.
+pub(super) fn due(ctx: &Context, view: &MemberView<'_>) -> Option<DowngradeStep> {
+    let list = view.observed.local_list.as_ref()?;
+    let Some(Workload::Wants(wanted)) = view.observed.hint else {
+        return None;
+    };
+    let votes = |seat| list.of(seat).any(|(_, member)| member.started() && !member.learner);
+    let facts = DowngradeFacts {
+        asked: ctx.workload.settings().downgrade,
+        enabled: view.release.downgrade_target.is_some() || last_reports(view.observed).any(|report| report.downgrades),
+        storage: view.release.storage,
+        oldest: view.release.minor().into_iter().chain(view.oldest_version).min(),
+        complete: wanted.seats().all(votes),
+        settled: list.members.len() <= wanted.0 as usize,
+    };
+    // Without an operator, an administrator may have enabled the downgrade, so it is not cancelled.
+    let owned = ctx.workload.cluster().borrow().is_some();
+    next(facts).filter(|step| view.leads && (owned || *step != DowngradeStep::Cancel))
 }
 
 fn next(facts: DowngradeFacts) -> Option<DowngradeStep> {
@@ -105,7 +81,8 @@ fn next(facts: DowngradeFacts) -> Option<DowngradeStep> {
     }
 }
 
-async fn send_steps(ctx: Arc<Context>, mut input: watch::Receiver<Option<DowngradeStep>>) {
+/// Enables and cancels etcd's downgrade.
+pub(super) async fn run(ctx: Arc<Context>, mut input: watch::Receiver<Option<DowngradeStep>>) {
     let workload = &ctx.workload;
     while let Ok(Some(step)) = input.wait_for(Option::is_some).await.map(|step| *step) {
         let asked = workload.settings().downgrade;

@@ -11,7 +11,6 @@ use muster_membership::{Identity, leader_change};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::task::Task;
 use crate::etcd::PeerPort;
 use crate::net::address::until_closed;
 use crate::sidecar::context::Context;
@@ -26,36 +25,19 @@ const FOLLOWER_TIMEOUT: Duration = Duration::from_millis(250);
 /// The interval at which etcd's port is tried until it is closed.
 const PORT_INTERVAL: Duration = Duration::from_millis(5);
 
-/// The loop's handle on the task. Its input is the local member, while that leads and the task is wanted.
-#[derive(Debug)]
-pub(super) struct Failover {
-    ctx: Arc<Context>,
-    task: Task<Option<Identity>>,
-}
-
-impl Failover {
-    pub(super) fn start(ctx: &Arc<Context>) -> Self {
-        Self {
-            ctx: ctx.clone(),
-            task: Task::spawn(|input| run(ctx.clone(), input)),
-        }
-    }
-
-    pub(super) fn update(&self, view: &MemberView<'_>) {
-        // In a rollback, all members are about to stop.
-        let is_wanted =
-            self.ctx.workload.settings().leader_change == LeaderChange::Assisted && !view.observed.rollback_hinted;
-        let status = view.observed.local.seen.as_ref().map(|(_, status)| status);
-        let leading = status.filter(|it| is_wanted && it.leader == Some(it.identity.member));
-        self.task.set(leading.map(|it| it.identity));
-    }
+/// The task's input: the local member, while that leads and the task is wanted.
+pub(super) fn input(ctx: &Context, view: &MemberView<'_>) -> Option<Identity> {
+    // In a rollback, all members are about to stop.
+    let is_wanted = ctx.workload.settings().leader_change == LeaderChange::Assisted && !view.observed.rollback_hinted;
+    let (_, status) = view.observed.local.seen.as_ref()?;
+    (is_wanted && status.leader == Some(status.identity.member)).then_some(status.identity)
 }
 
 fn is_running(launcher: &LauncherState) -> bool {
     launcher.connected && matches!(launcher.phase, LauncherPhase::Running { .. })
 }
 
-async fn run(ctx: Arc<Context>, mut input: watch::Receiver<Option<Identity>>) {
+pub(super) async fn run(ctx: Arc<Context>, mut input: watch::Receiver<Option<Identity>>) {
     let mut launcher = ctx.launcher.watch();
     while launcher.wait_for(is_running).await.is_ok() {
         let Ok(Some(leader)) = input.wait_for(Option::is_some).await.map(|it| *it) else {

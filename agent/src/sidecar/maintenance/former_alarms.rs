@@ -3,37 +3,26 @@
 //! Every member's database has all alarms, and `etcdutl` keeps them. So a cluster that was restored, rolled back or
 //! recovered from a healthy member's data would refuse writes because of a member of its predecessor.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::task::Task;
-use crate::etcd::Etcd;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
 /// The interval between checks while an alarm is raised.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// The task, which is active while this agent leads and a `CORRUPT` alarm is raised.
-#[derive(Debug)]
-pub(super) struct FormerAlarms(Task<bool>);
-
-impl FormerAlarms {
-    pub(super) fn start(ctx: &Context) -> Self {
-        Self(Task::spawn(|raised| disarm(ctx.etcd.clone(), ctx.local_url(), raised)))
-    }
-
-    pub(super) fn update(&mut self, view: &MemberView<'_>) {
-        self.0.set(view.usage.corrupt && view.leads && !view.migrates());
-    }
+/// The task's input. It is active while this agent leads and a `CORRUPT` alarm is raised.
+pub(super) fn is_due(view: &MemberView<'_>) -> bool {
+    view.usage.corrupt && view.leads && !view.migrates()
 }
 
-async fn disarm(etcd: Etcd, url: String, mut raised: watch::Receiver<bool>) {
+pub(super) async fn run(ctx: Arc<Context>, mut raised: watch::Receiver<bool>) {
     while raised.wait_for(|raised| *raised).await.is_ok() {
-        match etcd.disarm_former_members(&url).await {
-            Ok(members) if members.is_empty() => {}
+        match ctx.etcd.disarm_former_members(&ctx.local_url()).await {
             Ok(members) => members
                 .iter()
                 .for_each(|member| tracing::info!(%member, "disarmed the CORRUPT alarm of a former member")),

@@ -1,7 +1,7 @@
 //! Maintenance of etcd that does not change the membership.
 //!
-//! Each task runs in the background, so a slow request never delays the loop. Once per iteration, its `update` derives the
-//! task's input from a [`MemberView`].
+//! Each task runs in the background, so a slow request never delays the loop. Once per iteration, the task's
+//! input is derived from a [`MemberView`].
 
 mod applied_index;
 mod auth;
@@ -26,38 +26,36 @@ pub(crate) mod wal_upgrade;
 use std::sync::Arc;
 
 use muster_api::protocol::status_report::DiskReport;
+use muster_membership::Identity;
 use tokio::sync::Notify;
 
-use self::applied_index::AppliedIndex;
-use self::auth::Auth;
+use self::auth::AuthInput;
 use self::certificate_check::CertificateCheck;
 use self::data_check::DataCheck;
-use self::downgrade::Downgrade;
-use self::failover::Failover;
-use self::former_alarms::FormerAlarms;
+use self::downgrade::DowngradeStep;
 use self::hash_check::HashCheck;
 pub(crate) use self::password::Problem as PasswordProblem;
 use self::password::RootPassword;
 use self::reach::Reach;
 use self::slow_disk::SlowDisk;
 use self::space::Space;
-use self::users::Users;
-use self::wal_upgrade::{WalMarker, WalUpgrade};
+use self::task::Task;
+use self::wal_upgrade::WalMarker;
 use super::context::Context;
 use super::member::{LocalMember, MemberView};
 use crate::kubernetes::{EventWriter, Publisher};
 
 /// All maintenance tasks of one agent.
-#[derive(Debug)]
 pub(crate) struct Maintenance {
-    applied_index: AppliedIndex,
-    auth: Auth,
+    ctx: Arc<Context>,
+    applied_index: Task<bool>,
+    auth: Task<Option<AuthInput>>,
     pub(crate) certificate_check: CertificateCheck,
     pub(crate) password: RootPassword,
-    users: Users,
-    downgrade: Downgrade,
-    failover: Failover,
-    former_alarms: FormerAlarms,
+    users: Task<Option<String>>,
+    downgrade: Task<Option<DowngradeStep>>,
+    failover: Task<Option<Identity>>,
+    former_alarms: Task<bool>,
     pub(crate) space: Space,
     pub(crate) hash_check: HashCheck,
     pub(crate) data_check: DataCheck,
@@ -65,54 +63,52 @@ pub(crate) struct Maintenance {
     pub(crate) alarmed_at: Option<i64>,
     pub(crate) reach: Reach,
     slow_disk: SlowDisk,
-    wal_upgrade: WalUpgrade,
+    wal_upgrade: Task<bool>,
 }
 
 impl Maintenance {
     /// Starts the tasks. Those for authentication and users publish their results. `compared` is notified after each
     /// comparison of the members' data.
-    ///
-    /// # Errors
-    /// The etcd options cannot be parsed.
     pub(crate) fn start(
         ctx: &Arc<Context>,
         publisher: &Publisher,
         events: &EventWriter,
         compared: Arc<Notify>,
-    ) -> anyhow::Result<Self> {
-        Ok(Self {
-            applied_index: AppliedIndex::start(ctx),
-            auth: Auth::start(ctx, publisher.auth.clone()),
+    ) -> Self {
+        Self {
+            ctx: ctx.clone(),
+            applied_index: Task::spawn(|input| applied_index::run(ctx.clone(), input)),
+            auth: auth::start(ctx, publisher.auth.clone()),
             certificate_check: CertificateCheck::start(ctx),
             password: RootPassword::start(ctx),
-            users: Users::start(ctx, publisher.users.clone())?,
-            downgrade: Downgrade::start(ctx),
-            failover: Failover::start(ctx),
-            former_alarms: FormerAlarms::start(ctx),
-            space: Space::start(ctx)?,
+            users: users::start(ctx, publisher.users.clone()),
+            downgrade: Task::spawn(|input| downgrade::run(ctx.clone(), input)),
+            failover: Task::spawn(|input| failover::run(ctx.clone(), input)),
+            former_alarms: Task::spawn(|input| former_alarms::run(ctx.clone(), input)),
+            space: Space::start(ctx),
             hash_check: HashCheck::start(ctx),
             data_check: DataCheck::start(ctx, compared),
             alarmed_at: None,
             reach: Reach::start(ctx),
             slow_disk: SlowDisk::start(ctx, events.clone()),
-            wal_upgrade: WalUpgrade::start(ctx),
-        })
+            wal_upgrade: Task::spawn(|input| wal_upgrade::run(ctx.clone(), input)),
+        }
     }
 
     /// Updates the input of every task. The view is read-only, so a changed WAL marker is returned for the caller to record.
     pub(crate) fn update(&mut self, view: &MemberView<'_>) -> Option<WalMarker> {
-        let marker = self.wal_upgrade.update(view);
-        self.applied_index.update(view);
-        self.downgrade.update(view);
-        self.failover.update(view);
-        self.former_alarms.update(view);
+        let marker = wal_upgrade::update(&self.wal_upgrade, view);
+        self.applied_index.set(applied_index::is_stalled(view));
+        self.downgrade.set(downgrade::due(&self.ctx, view));
+        self.failover.set(failover::input(&self.ctx, view));
+        self.former_alarms.set(former_alarms::is_due(view));
         self.space.update(view);
         self.alarmed_at = view.usage.is_at_fault.then_some(view.usage.revision.cast_signed());
         self.reach.update(view);
-        self.slow_disk.update(view);
-        self.auth.update(view);
+        self.slow_disk.update(&self.ctx, view);
+        self.auth.set(auth::input(&self.ctx, view));
         self.certificate_check.update(view);
-        self.users.update(view);
+        self.users.set(users::input(&self.ctx, view));
         self.password.update(view);
         marker
     }

@@ -10,7 +10,8 @@ use crate::sidecar::context::Context;
 
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 
-#[derive(Debug, Default)]
+/// It is not `Debug`, so that no password can be logged.
+#[derive(Default)]
 pub(super) struct NextPassword(Mutex<Option<Reading>>);
 
 struct Reading {
@@ -19,15 +20,6 @@ struct Reading {
     /// The password in the pod's file at that time.
     mounted: String,
     next: String,
-}
-
-impl std::fmt::Debug for Reading {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter
-            .debug_struct("Reading")
-            .field("at", &self.at)
-            .finish_non_exhaustive()
-    }
 }
 
 impl NextPassword {

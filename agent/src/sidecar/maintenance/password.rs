@@ -115,7 +115,6 @@ impl Checks {
 }
 
 /// The loop's handle on the task.
-#[derive(Debug)]
 pub(crate) struct RootPassword {
     ctx: Arc<Context>,
     task: Task<Option<Local>>,

@@ -1,10 +1,10 @@
 //! Finds the voters from which the leader receives nothing. This takes at most 25 s, whereas Kubernetes needs 1 min to
 //! notice.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use muster_api::HexId;
-use muster_api::protocol::names::METRICS_PORT;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -31,10 +31,9 @@ pub(crate) struct Reach {
 
 impl Reach {
     /// Starts the task.
-    pub(super) fn start(ctx: &Context) -> Self {
+    pub(super) fn start(ctx: &Arc<Context>) -> Self {
         let (sender, unreachable) = watch::channel(Vec::new());
-        let url = ctx.local_url();
-        let task = Task::spawn(|voters| work(url, voters, sender));
+        let task = Task::spawn(|voters| work(ctx.clone(), voters, sender));
         Self { unreachable, task }
     }
 
@@ -52,13 +51,13 @@ impl Reach {
     }
 }
 
-async fn work(url: String, mut voters: watch::Receiver<Vec<HexId>>, unreachable: watch::Sender<Vec<HexId>>) {
+async fn work(ctx: Arc<Context>, mut voters: watch::Receiver<Vec<HexId>>, unreachable: watch::Sender<Vec<HexId>>) {
     let mut misses = Misses::default();
     loop {
         let watched = voters.borrow_and_update().clone();
         if watched.is_empty() {
             misses = Misses::default();
-        } else if let Ok(page) = MetricsPage::read(&url, METRICS_PORT, TIMEOUT).await {
+        } else if let Ok(page) = ctx.etcd_metrics(TIMEOUT).await {
             misses = misses.after(&watched, &page);
         }
         unreachable.send_replace(misses.at_least(FAILURE_THRESHOLD));

@@ -8,6 +8,7 @@
 //!   3.5 cannot return: record the index ──▶ append entries ──▶ a snapshot beyond that index: done
 //! ```
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use muster_api::values::version::MinorVersion;
@@ -15,7 +16,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::task::Task;
-use crate::etcd::{Etcd, EtcdVersion};
+use crate::etcd::EtcdVersion;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
@@ -30,32 +31,16 @@ const RETRY: Duration = Duration::from_secs(5);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct WalMarker(pub(crate) Option<u64>);
 
-/// Appends no-op entries until the member's WAL is free of etcd 3.5 entries.
-#[derive(Debug)]
-pub(super) struct WalUpgrade {
-    /// Whether entries are needed.
-    task: Task<bool>,
-}
-
-impl WalUpgrade {
-    /// Starts the task.
-    pub(super) fn start(ctx: &Context) -> Self {
-        Self {
-            task: Task::spawn(|needed| add_entries(ctx.etcd.clone(), ctx.local_url(), needed)),
-        }
-    }
-
-    /// Activates the task while a voter's WAL needs entries. Returns the marker to record on the volume, if it has changed.
-    pub(super) fn update(&self, view: &MemberView<'_>) -> Option<WalMarker> {
-        let (Some(status), Some(volume)) = (view.observed.local.fresh(view.now), view.volume) else {
-            self.task.set(false);
-            return None;
-        };
-        let noted = volume.identity().log_without_3_5_from;
-        let from = next(view.release, noted, status.applied, || volume.newest_snapshot());
-        self.task.set(from.is_some_and(|from| from != ALL) && !status.learner);
-        (from != noted).then_some(WalMarker(from))
-    }
+/// Activates the task while a voter's WAL needs entries. Returns the marker to record on the volume, if it has changed.
+pub(super) fn update(task: &Task<bool>, view: &MemberView<'_>) -> Option<WalMarker> {
+    let (Some(status), Some(volume)) = (view.observed.local.fresh(view.now), view.volume) else {
+        task.set(false);
+        return None;
+    };
+    let noted = volume.identity().log_without_3_5_from;
+    let from = next(view.release, noted, status.applied, || volume.newest_snapshot());
+    task.set(from.is_some_and(|from| from != ALL) && !status.learner);
+    (from != noted).then_some(WalMarker(from))
 }
 
 /// The marker to record, given the recorded one and the applied index.
@@ -71,10 +56,11 @@ fn next(release: &EtcdVersion, noted: Option<u64>, applied: u64, snapshot: impl 
     }
 }
 
-async fn add_entries(etcd: Etcd, url: String, mut input: watch::Receiver<bool>) {
-    while input.wait_for(|input| *input).await.is_ok() {
+/// Appends no-op entries until the member's WAL is free of etcd 3.5 entries.
+pub(super) async fn run(ctx: Arc<Context>, mut is_needed: watch::Receiver<bool>) {
+    while is_needed.wait_for(|is_needed| *is_needed).await.is_ok() {
         // Listing the alarms appends a Raft entry, and changes nothing.
-        match etcd.alarms(&url).await {
+        match ctx.etcd.alarms(&ctx.local_url()).await {
             Ok(()) => sleep(INTERVAL).await,
             Err(error) => {
                 tracing::debug!(%error, "failed to append an entry to the WAL");

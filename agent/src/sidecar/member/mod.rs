@@ -89,7 +89,7 @@ impl MemberView<'_> {
 impl LocalMember {
     /// Creates the state before the first observation.
     pub(crate) fn new(ctx: &Arc<Context>) -> Self {
-        let election_timeout = Duration::from_millis(ELECTION_TIMEOUT.of(&ctx.settings().options));
+        let election_timeout = Duration::from_millis(ELECTION_TIMEOUT.of(&ctx.options));
         Self {
             ctx: ctx.clone(),
             observed: Observed {

@@ -60,13 +60,8 @@ impl VoterWatch {
         // After a stall, etcd first reports a stale member list.
         let reliable = now.since(since) >= TIME_TO_SETTLE;
         let known = |id: &MemberId| self.voters.contains(id) || self.learners.contains(id);
-        let (learners, voters): (BTreeSet<_>, BTreeSet<_>) = {
-            let ids = |learner| {
-                let of = list.members.iter().filter(move |(_, member)| member.learner == learner);
-                of.map(|(id, _)| *id).collect()
-            };
-            (ids(true), ids(false))
-        };
+        let learners: BTreeSet<_> = list.learners().map(|(id, _)| *id).collect();
+        let voters: BTreeSet<_> = list.voters().map(|(id, _)| *id).collect();
         if reliable {
             let new = learners.union(&voters).filter(|id| !known(id));
             self.appeared.extend(new.map(|id| (*id, now)));

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use muster_membership::{MemberId, MemberList, Time, Workload};
+use muster_membership::{MemberId, MemberList, Time, Wanted, Workload};
 
 /// The members whose seats are no longer wanted, and since when.
 #[derive(Debug, Default)]
@@ -15,12 +15,9 @@ impl LeaveTimer {
     /// last call.
     pub(super) fn note(&mut self, workload: Option<Workload>, list: Option<&MemberList>, now: Time) -> Vec<Duration> {
         // A cluster that is scaled to 0 hibernates, and no member leaves.
-        let (Some(Workload::Wants(wanted)), Some(list)) = (workload, list) else {
+        let (Some(Workload::Wants(wanted @ Wanted(1..))), Some(list)) = (workload, list) else {
             return vec![];
         };
-        if wanted.0 == 0 {
-            return vec![];
-        }
         let before = std::mem::take(&mut self.0);
         for (id, member) in &list.members {
             if member.seat.is_some_and(|seat| !wanted.wants(seat)) {
@@ -34,7 +31,7 @@ impl LeaveTimer {
 
 #[cfg(test)]
 mod tests {
-    use muster_membership::{ClusterId, Member, Seat, Wanted};
+    use muster_membership::{ClusterId, Member, Seat};
 
     use super::*;
 

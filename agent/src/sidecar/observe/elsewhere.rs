@@ -86,15 +86,15 @@ impl Observer {
     /// Records a limit of the seats that is too low for the old cluster. Request limits are probed only before the
     /// first seat joins. A member whose probe is inconclusive counts as not responding, so no seat joins yet.
     pub(super) async fn compare_limits(&mut self, member: &mut LocalMember, old: &mut ExternalResponses) {
-        let options = self.ctx.config.options().unwrap_or_default();
+        let options = &self.ctx.options;
         let record = member.observed.known_record();
         let probes = record.is_some_and(|record| record.phase == BirthPhase::Unclaimed)
             && old.usages.len() == old.statuses.len();
-        member.observed.limit_gap = match quota_gap(&old.usages, &options) {
+        member.observed.limit_gap = match quota_gap(&old.usages, options) {
             None if probes => {
                 let probed = self
                     .old_limits
-                    .request_gap(&self.ctx.etcd, &self.ctx.etcd.elsewhere(), &options)
+                    .request_gap(&self.ctx.etcd, &self.ctx.etcd.elsewhere(), options)
                     .await;
                 probed.unwrap_or_else(|(url, failure)| {
                     tracing::warn!(%url, error = %failure, "cannot probe the request limits of an old member");

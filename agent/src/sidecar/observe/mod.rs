@@ -67,7 +67,6 @@ const _: () = assert!(FENCE_TIMEOUT.as_millis() <= ETCD_TIMEOUT.as_millis());
 type View = (Option<MemberId>, Option<MemberList>);
 
 /// Reads the volume, the launcher, the API server and etcd into a [`LocalMember`].
-#[derive(Debug)]
 pub(crate) struct Observer {
     ctx: Arc<Context>,
     /// The StatefulSet, as the watch last reported it.

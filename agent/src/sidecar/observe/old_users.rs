@@ -72,15 +72,9 @@ impl Cause for Lockout {
 /// A lockout, and the URL of the member that showed it.
 type Outcome = Result<(), (String, Lockout)>;
 
-/// The result of the last check.
+/// The result of the last check. It is not `Debug`, so that the password cannot be logged.
 #[derive(Default)]
 pub(super) struct OldUsers(Option<(Instant, Credentials, Outcome)>);
-
-impl std::fmt::Debug for OldUsers {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("OldUsers")
-    }
-}
 
 impl OldUsers {
     /// Ensures that every member at `urls` lets the agents change the membership. Their user is the only change that

@@ -40,8 +40,6 @@ pub(super) struct OtherSeat {
     report: Option<StatusReport>,
     /// The address and the error of each request that failed.
     failures: Vec<(String, String)>,
-    /// Its pod and its agent's message, if its etcd did not respond and its certificates explain that.
-    certificate_problem: Option<String>,
 }
 
 impl Observer {
@@ -65,10 +63,6 @@ impl Observer {
         let url = self.ctx.client_url(address);
         let (status, report) = self.poll_etcd_and_agent(&url, seat, address).await;
         let failures = self.failures(seat, address, status.as_ref().err(), &report);
-        let certificate_problem = match (&status, &report) {
-            (Err(_), Ok(report)) => certificate_problem(report),
-            _ => None,
-        };
         let mut peer = Peer {
             terminating: address.terminating,
             ..Peer::default()
@@ -92,7 +86,6 @@ impl Observer {
             database,
             report: report.ok(),
             failures,
-            certificate_problem,
         }
     }
 
@@ -181,7 +174,9 @@ pub(super) fn note_others(member: &mut LocalMember, at: Time, others: &BTreeMap<
         .connections
         .record(at, others.values().flat_map(|other| &other.failures));
     member.observed.database = others.values().map(|other| other.database).max().unwrap_or(0);
-    member.peer_certificate_problem = others.values().find_map(|other| other.certificate_problem.clone());
+    // A seat's certificates may explain why its etcd did not respond.
+    let mut silent = others.values().filter(|other| other.peer.etcd.seen.is_none());
+    member.peer_certificate_problem = silent.find_map(|other| certificate_problem(other.report.as_ref()?));
     let mut reports = others.values().filter_map(|other| other.report.as_ref());
     let members = reports.clone().filter(|report| report.member_id.is_some());
     // A member whose agent does not report its WAL's version does not count.

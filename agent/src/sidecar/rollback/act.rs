@@ -6,10 +6,10 @@ use muster_api::protocol::birth::Claim;
 use muster_membership::{Reading, RollbackStep};
 
 use crate::sidecar::context::Context;
-use crate::sidecar::flags::restore_args;
+use crate::sidecar::flags::restore_order;
 use crate::sidecar::member::archive::archive_with;
 use crate::sidecar::member::{LocalMember, opened};
-use crate::socket::protocol::{PrepareOrder, RestoreOrder};
+use crate::socket::protocol::PrepareOrder;
 use crate::volume::archive::ROLLED_BACK;
 use crate::volume::staged::Attempt;
 use crate::volume::{FoundingClaim, database, source_of};
@@ -77,8 +77,7 @@ fn prepare(ctx: &Context, member: &mut LocalMember, token: &str, applied: u64) -
     volume.note_first_revision(&id, first.try_into()?)?;
     volume.note_attempt(&id, &attempt)?;
     let bump = first - stored.map_or(0, |stored| stored.last_key);
-    let args = restore_args(&me.name, &me.peer_url, token, &snapshot, &made, bump);
-    let restore = RestoreOrder { args, made };
+    let restore = restore_order(&me.name, &me.peer_url, token, &snapshot, made, bump);
     Ok(ctx.launcher.send_prepare(PrepareOrder {
         restore,
         snapshot,

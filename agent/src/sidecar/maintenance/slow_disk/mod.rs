@@ -23,8 +23,8 @@ use self::decide::{SlowLeader, hold};
 use self::latency::Latency;
 use super::followers;
 use super::task::Task;
+use crate::kubernetes::EventWriter;
 use crate::kubernetes::events::log::slow_leader_replaced;
-use crate::kubernetes::{EventWriter, WorkloadReader};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
 
@@ -78,7 +78,6 @@ impl DiskState {
 /// Measures the local member's disk, and transfers leadership if it is slow.
 #[derive(Debug)]
 pub(super) struct SlowDisk {
-    workload: Arc<WorkloadReader>,
     leads_since: Option<Instant>,
     state: watch::Receiver<DiskState>,
     task: Task<SlowDiskInput>,
@@ -95,7 +94,6 @@ impl SlowDisk {
             state: sender,
         };
         Self {
-            workload: ctx.workload.clone(),
             leads_since: None,
             state,
             task: Task::spawn(|input| worker(input).work()),
@@ -103,12 +101,12 @@ impl SlowDisk {
     }
 
     /// Passes on the member's progress and role, and what the cluster is busy with.
-    pub(super) fn update(&mut self, view: &MemberView<'_>) {
+    pub(super) fn update(&mut self, ctx: &Context, view: &MemberView<'_>) {
         // Not `view.leads`, which needs a fresh Status: on a slow disk, that can be late.
         let status = view.observed.local.seen.as_ref().map(|(_, status)| status);
         let leads = status.is_some_and(|status| status.leader == Some(status.identity.member));
         self.leads_since = leads.then(|| self.leads_since.unwrap_or_else(Instant::now));
-        let policy = self.workload.settings().slow_disk_policy;
+        let policy = ctx.workload.settings().slow_disk_policy;
         self.task.set(SlowDiskInput {
             applied: status.map_or(0, |status| status.applied),
             leads_since: self.leads_since,

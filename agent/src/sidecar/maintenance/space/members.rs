@@ -67,7 +67,7 @@ pub(super) fn quorum(leader: MemberId, members: &[Member]) -> Option<Vec<&Member
 ///
 /// # Errors
 /// The local etcd does not respond.
-pub(super) async fn read(ctx: &Context, options: &[String]) -> Result<(Identity, Vec<Member>), Failure> {
+pub(super) async fn read(ctx: &Context) -> Result<(Identity, Vec<Member>), Failure> {
     let url = ctx.local_url();
     let own = ctx.etcd.status(&url, RESPONSE_TIMEOUT).await?.status.identity;
     let ask = async |listed: ListedMember| {
@@ -78,7 +78,7 @@ pub(super) async fn read(ctx: &Context, options: &[String]) -> Result<(Identity,
         let status = status.ok().filter(|answer| answer.status.identity.member == listed.id);
         Member {
             status: status.map(|status| MemberStatus {
-                usage: status.usage.with_options(options),
+                usage: status.usage.with_options(&ctx.options),
                 ..status
             }),
             details: failure.map(Err),

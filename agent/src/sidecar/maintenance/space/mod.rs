@@ -46,8 +46,6 @@ pub(crate) struct Space {
     pub(crate) orders: Orders,
     /// Whether there is an alarm that this agent may disarm.
     quota_alarm: Task<bool>,
-    /// The etcd options, which hold the quota if etcd does not report it.
-    options: Vec<String>,
     nearly_full: bool,
     /// Since when the local member leads a cluster whose database is full.
     leads_full_since: Option<Time>,
@@ -55,27 +53,23 @@ pub(crate) struct Space {
 
 impl Space {
     /// Starts the tasks.
-    ///
-    /// # Errors
-    /// The etcd options cannot be parsed.
-    pub(super) fn start(ctx: &Arc<Context>) -> anyhow::Result<Self> {
-        let options = ctx.config.options()?;
+    pub(super) fn start(ctx: &Arc<Context>) -> Self {
         let orders = Orders::start(ctx);
-        Ok(Self {
+        Self {
             ctx: ctx.clone(),
-            room: Room::new(ctx, options.clone()),
-            compaction: Compaction::start(ctx, &options),
-            defrag: Defrag::start(ctx, options.clone(), orders.clone()),
+            room: Room::new(ctx),
+            compaction: Compaction::start(ctx),
+            defrag: Defrag::start(ctx, orders.clone()),
             orders,
-            quota_alarm: Task::spawn(|full| quota_alarm::disarm(ctx.clone(), options.clone(), full)),
-            options,
+            quota_alarm: Task::spawn(|full| quota_alarm::disarm(ctx.clone(), full)),
             nearly_full: false,
             leads_full_since: None,
-        })
+        }
     }
 
     pub(super) fn update(&mut self, view: &MemberView<'_>) {
-        let usage = view.usage.with_options(&self.options);
+        // The etcd options hold the quota if etcd does not report it.
+        let usage = view.usage.with_options(&self.ctx.options);
         let view = &MemberView { usage, ..*view };
         self.nearly_full = usage.is_nearly_full(self.nearly_full);
         let comes_first = self.comes_first(view);

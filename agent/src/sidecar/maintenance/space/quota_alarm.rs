@@ -24,9 +24,9 @@ pub(super) fn may_disarm(leader: MemberId, members: &[Member]) -> bool {
 }
 
 /// Disarms the alarm while `full` is set, once the members have space.
-pub(super) async fn disarm(ctx: Arc<Context>, options: Vec<String>, mut full: watch::Receiver<bool>) {
+pub(super) async fn disarm(ctx: Arc<Context>, mut full: watch::Receiver<bool>) {
     while full.wait_for(|full| *full).await.is_ok() {
-        match members::read(&ctx, &options).await {
+        match members::read(&ctx).await {
             Ok((own, members)) if may_disarm(own.member, &members) && *full.borrow() => {
                 match ctx.etcd.disarm_nospace(&ctx.local_url()).await {
                     Ok(()) => tracing::info!("disarmed the NOSPACE alarm: the databases have free space again"),

@@ -28,34 +28,19 @@ const RETRY: Duration = Duration::from_secs(2);
 /// The number of consecutive failures from which they are published, and retried less often.
 const FAILURE_THRESHOLD: u32 = 5;
 
-/// Keeps the declared users in force.
-#[derive(Debug)]
-pub(super) struct Users {
-    workload: Arc<WorkloadReader>,
-    /// The announced digest; `None` unless this is the leader's agent.
-    task: Task<Option<String>>,
+/// Starts the task that keeps the declared users in force. It publishes its result to `report`.
+pub(super) fn start(ctx: &Context, report: watch::Sender<Option<UsersReport>>) -> Task<Option<String>> {
+    let store = AuthStore::new(ctx.etcd.clone(), ctx.local_url(), &ctx.options);
+    let reconciler = UsersReconciler::new(store, ctx.api.clone(), ctx.workload.clone(), report);
+    Task::spawn(|digest| reconciler.run(digest))
 }
 
-impl Users {
-    /// Starts the task, which publishes its result to `report`.
-    ///
-    /// # Errors
-    /// The etcd options cannot be parsed.
-    pub(super) fn start(ctx: &Context, report: watch::Sender<Option<UsersReport>>) -> anyhow::Result<Self> {
-        let store = AuthStore::new(ctx.etcd.clone(), ctx.local_url(), &ctx.config.options()?);
-        let reconciler = UsersReconciler::new(store, ctx.api.clone(), ctx.workload.clone(), report);
-        Ok(Self {
-            workload: ctx.workload.clone(),
-            task: Task::spawn(|digest| reconciler.run(digest)),
-        })
-    }
-
-    /// Passes the announced digest to the task.
-    pub(super) fn update(&self, view: &MemberView<'_>) {
-        // An aborted migration must leave the old cluster's users as they were.
-        let active = view.leads && !view.migrates() && self.workload.settings().auth != AuthWish::Off;
-        self.task.set(self.workload.settings().users.clone().filter(|_| active));
-    }
+/// The task's input: the announced digest; `None` unless this is the leader's agent.
+pub(super) fn input(ctx: &Context, view: &MemberView<'_>) -> Option<String> {
+    let settings = ctx.workload.settings();
+    // An aborted migration must leave the old cluster's users as they were.
+    let is_active = view.leads && !view.migrates() && settings.auth != AuthWish::Off;
+    if is_active { settings.users.clone() } else { None }
 }
 
 /// The background task.

@@ -65,16 +65,14 @@ pub(super) struct CompactionReport {
 #[derive(Debug)]
 pub(super) struct Compaction {
     ctx: Arc<Context>,
-    has_default_compaction: bool,
     outcome: watch::Receiver<CompactionReport>,
     task: Task<Option<Sample>>,
 }
 
 impl Compaction {
-    pub(super) fn start(ctx: &Arc<Context>, options: &[String]) -> Self {
+    pub(super) fn start(ctx: &Arc<Context>) -> Self {
         let (sender, outcome) = watch::channel(CompactionReport::default());
         Self {
-            has_default_compaction: has_default_compaction(options),
             task: Task::spawn(|samples| work(ctx.clone(), samples, sender)),
             ctx: ctx.clone(),
             outcome,
@@ -86,7 +84,7 @@ impl Compaction {
     /// The agent does not compact during a migration, because the old cluster may keep its history on purpose, or while
     /// `CORRUPT` is raised, because etcd refuses.
     pub(super) fn update(&self, view: &MemberView<'_>, no_room: bool) {
-        let is_on = (self.ctx.workload.settings().early_compaction).is_on(self.has_default_compaction);
+        let is_on = (self.ctx.workload.settings().early_compaction).is_on(has_default_compaction(&self.ctx.options));
         let migrates = view.migrates() || !self.ctx.etcd.elsewhere().is_empty();
         self.task.set(view.observed.local.fresh(view.now).map(|status| Sample {
             identity: status.identity,

@@ -24,7 +24,7 @@ pub(in super::super) async fn defragment(ctx: &Context) -> Result<()> {
 }
 
 async fn ensure_space(ctx: &Context) -> Result<()> {
-    let (own, members) = members::read(ctx, &[]).await?;
+    let (own, members) = members::read(ctx).await?;
     let member = members.iter().find(|member| member.id == own.member);
     let member = member.context("the member is not in its own list")?;
     let free = archive::free(&ctx.config.data_dir())?;
@@ -41,7 +41,7 @@ async fn until_no_snapshot_is_sent(ctx: &Context) -> Result<()> {
 /// The member must have caught up: a snapshot that arrived after the copy would bring the leader's free pages back.
 async fn copy(ctx: &Context) -> Result<()> {
     let url = ctx.local_url();
-    let (_, mut others) = members::read(ctx, &[]).await?;
+    let (_, mut others) = members::read(ctx).await?;
     let own = timeout(RESPONSE_TIMEOUT, read_member(ctx, &url, |_| true)).await;
     let own = own.context("etcd does not respond")??;
     let me = own.raft.status.identity.member;

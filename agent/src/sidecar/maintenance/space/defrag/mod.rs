@@ -64,17 +64,15 @@ type DefragInput = Option<(Activity, Option<MaintenanceWindow>)>;
 #[derive(Debug)]
 pub(super) struct Defrag {
     ctx: Arc<Context>,
-    options: Vec<String>,
     step: watch::Receiver<DefragStep>,
     task: Task<DefragInput>,
 }
 
 impl Defrag {
-    pub(super) fn start(ctx: &Arc<Context>, options: Vec<String>, orders: Orders) -> Self {
+    pub(super) fn start(ctx: &Arc<Context>, orders: Orders) -> Self {
         let (sender, step) = watch::channel(DefragStep::Idle);
         let worker = |input| DefragWorker {
             ctx: ctx.clone(),
-            options: options.clone(),
             orders,
             input,
             step: sender,
@@ -85,7 +83,6 @@ impl Defrag {
             ctx: ctx.clone(),
             step,
             task: Task::spawn(|input| worker(input).work()),
-            options,
         }
     }
 
@@ -107,7 +104,7 @@ impl Defrag {
                 rolls: workload.rolls,
                 downgrades: view.release.downgrade_target.is_some() || workload.downgrade.is_some(),
                 compacts,
-                awaits_periodic_compaction: compacts_only_periodically(&self.options, workload.early_compaction),
+                awaits_periodic_compaction: compacts_only_periodically(&self.ctx.options, workload.early_compaction),
             };
             (activity, settings.window)
         }));
@@ -123,8 +120,6 @@ impl Defrag {
 /// The background task.
 struct DefragWorker {
     ctx: Arc<Context>,
-    /// The etcd options, which are the same for all members.
-    options: Vec<String>,
     orders: Orders,
     input: watch::Receiver<DefragInput>,
     step: watch::Sender<DefragStep>,
@@ -148,7 +143,7 @@ impl DefragWorker {
     /// Does what is due, and returns the time until the next check.
     async fn turn(&mut self) -> Option<Duration> {
         let (batch, took) = std::mem::take(&mut self.measured);
-        let read = members::read(&self.ctx, &self.options).await;
+        let read = members::read(&self.ctx).await;
         let read =
             read.inspect_err(|error| tracing::debug!(%error, "cannot read the members and their database sizes"));
         let (own, mut members) = read.ok()?;
@@ -219,7 +214,7 @@ impl DefragWorker {
             self.orders.give(&self.ctx, member).await?;
         }
         let status = self.ctx.etcd.status(&member.url, RESPONSE_TIMEOUT).await.ok();
-        let usage = status.map(|status| status.usage.with_options(&self.options));
+        let usage = status.map(|status| status.usage.with_options(&self.ctx.options));
         let (before, after) = (member.usage().size >> 20, usage.map(|usage| usage.size >> 20));
         tracing::info!(before, after, "defragmented {} (database sizes in MiB)", member.name);
         Ok(usage)

@@ -29,7 +29,6 @@ const INTERVAL: Duration = Duration::from_millis(900);
 #[derive(Debug)]
 pub(super) struct Room {
     ctx: Arc<Context>,
-    options: Vec<String>,
     last: Option<(Time, RoomReport)>,
     /// The WAL files, and when the newest one was first seen.
     segments: Vec<Segment>,
@@ -38,10 +37,9 @@ pub(super) struct Room {
 }
 
 impl Room {
-    pub(super) fn new(ctx: &Arc<Context>, options: Vec<String>) -> Self {
+    pub(super) fn new(ctx: &Arc<Context>) -> Self {
         Self {
             ctx: ctx.clone(),
-            options,
             last: None,
             segments: Vec::new(),
             extended: ctx.now(),
@@ -79,7 +77,7 @@ impl Room {
     fn measure(&mut self, view: &MemberView<'_>, memory: u64) -> anyhow::Result<RoomReport> {
         let data = self.ctx.config.data_dir();
         let listed = wal::list(&data)?;
-        let retention = Retention::of(&self.options, view.release.minor());
+        let retention = Retention::of(&self.ctx.options, view.release.minor());
         let on_disk = listed.len() as u64;
         let has_new_file = extend(&mut self.segments, &listed, retention.entries());
         if has_new_file {
