@@ -169,21 +169,17 @@ pub(crate) async fn ask<T>(what: &str, request: impl Future<Output = kube::Resul
 /// The API server's message, or the root cause of a transport error.
 pub(crate) fn said(error: &kube::Error) -> String {
     match error {
-        kube::Error::Api(status) => return status.message.clone(),
+        kube::Error::Api(status) => status.message.clone(),
         // A failed WebSocket upgrade does not carry the API server's message.
-        kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(code)) => {
-            return match code.as_u16() {
-                403 => "forbidden: you need the RBAC verbs get and create on pods/exec and pods/portforward".into(),
-                _ => format!("the API server returned {code}"),
-            };
+        kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(code)) => match code.as_u16() {
+            403 => "forbidden: you need the RBAC verbs get and create on pods/exec and pods/portforward".into(),
+            _ => format!("the API server returned {code}"),
+        },
+        _ => {
+            let cause = anyhow::Chain::new(error).next_back().unwrap_or(error);
+            format!("the API server is unreachable: {cause}")
         }
-        _ => {}
     }
-    let mut cause: &dyn std::error::Error = error;
-    while let Some(inner) = cause.source() {
-        cause = inner;
-    }
-    format!("the API server is unreachable: {cause}")
 }
 
 /// Whether the error is a 404.

@@ -130,13 +130,8 @@ pub(crate) fn exit_code(status: Option<Status>) -> Result<i32> {
     let code = causes
         .filter(|cause| cause.reason.as_deref() == Some("ExitCode"))
         .find_map(|cause| cause.message.as_ref()?.parse().ok());
-    code.ok_or_else(|| {
-        anyhow!(
-            status
-                .message
-                .unwrap_or_else(|| "the command failed without an error message".into())
-        )
-    })
+    let unexplained = || "the command failed without an error message".to_owned();
+    code.context(status.message.unwrap_or_else(unexplained))
 }
 
 /// The last non-empty line, which has etcdctl's error. The lines before it are log output.

@@ -69,10 +69,6 @@ impl DatabaseUsage {
         self.quota.unwrap_or_else(|| QUOTA.of(&[])) / 100 * percent
     }
 
-    fn exceeds(&self, percent: u64) -> bool {
-        self.size > self.share(percent)
-    }
-
     /// Whether writes would be accepted for a while. Just below the quota, the alarm would return at once.
     pub(crate) fn has_headroom(&self) -> bool {
         self.size <= self.headroom_limit()
@@ -85,7 +81,7 @@ impl DatabaseUsage {
 
     /// Whether less than 20% of the quota is left. If that was true `before`, it stays true until 25% is left.
     pub(crate) fn is_nearly_full(&self, before: bool) -> bool {
-        self.exceeds(if before { 75 } else { 80 })
+        self.size > self.share(if before { 75 } else { 80 })
     }
 }
 

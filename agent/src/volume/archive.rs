@@ -331,18 +331,13 @@ fn exists(path: &Path) -> Result<bool> {
 
 /// Lower-case letters and digits with single dashes between: safe in any file name.
 fn slug(reason: &str) -> String {
-    let mut slug = String::new();
-    for character in reason.chars().take(60) {
-        if character.is_ascii_alphanumeric() {
-            slug.push(character.to_ascii_lowercase());
-        } else if !slug.is_empty() && !slug.ends_with('-') {
-            slug.push('-');
-        }
+    let reason: String = reason.chars().take(60).collect();
+    let words = reason.split(|character: char| !character.is_ascii_alphanumeric());
+    let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
+    if words.is_empty() {
+        return "data".to_owned();
     }
-    match slug.trim_end_matches('-') {
-        "" => "data".to_owned(),
-        slug => slug.to_owned(),
-    }
+    words.join("-").to_ascii_lowercase()
 }
 
 fn line(archiving: &Archiving) -> String {

@@ -16,7 +16,7 @@ const BROKEN: [Errno; 4] = [Errno::IO, Errno::ROFS, Errno::STALE, Errno::NOTCONN
 #[derive(Debug, thiserror::Error)]
 pub enum VolumeError {
     /// An I/O operation failed.
-    #[error("cannot {what} {path}: {source}", path = path.display())]
+    #[error("cannot {what} {path}: {source}")]
     Io {
         /// The operation, as a verb: "read", "rename".
         what: &'static str,
@@ -28,8 +28,7 @@ pub enum VolumeError {
     /// The device or its mount has failed. A container restart keeps the mount.
     #[error(
         "cannot {what} {path}: {source}. The disk or its mount has failed. If the data is on a PVC that stays, delete the pod, so \
-         that the volume is mounted again. Otherwise, or if the error remains, replace the member with kubectl muster replace",
-        path = path.display()
+         that the volume is mounted again. Otherwise, or if the error remains, replace the member with kubectl muster replace"
     )]
     Broken {
         /// The operation, as a verb.
@@ -44,8 +43,7 @@ pub enum VolumeError {
     #[error(
         "cannot {what} {path}: {source}{owner}. The volume may ignore fsGroup, as NFS and hostPath do: set \
          {access} (docs/guides/storage.md)",
-        access = name_of(Setting::VolumeAccess),
-        path = path.display()
+        access = name_of(Setting::VolumeAccess)
     )]
     Denied {
         /// The operation, as a verb.
@@ -60,8 +58,7 @@ pub enum VolumeError {
     /// The identity file exists but is invalid.
     #[error(
         "{path} is not a valid identity file: {why}. Nothing was changed. Restore the file or, to discard this \
-         seat's data, use kubectl muster replace; the seat then rejoins with an empty volume",
-        path = path.display()
+         seat's data, use kubectl muster replace; the seat then rejoins with an empty volume"
     )]
     Identity {
         /// Path of the identity file.
@@ -72,8 +69,7 @@ pub enum VolumeError {
     /// The volume belongs to another seat: it was copied, restored or mounted in the wrong place.
     #[error(
         "{path} says that this volume belongs to {found}, but this is {expected}. etcd was not started, because two \
-         pods must never run the same member. Mount the correct volume or an empty one, or {cure}",
-        path = path.display()
+         pods must never run the same member. Mount the correct volume or an empty one, or {cure}"
     )]
     OtherSeat {
         /// Path of the identity file.
@@ -90,8 +86,7 @@ pub enum VolumeError {
     /// The volume has no identity and contains another application's files.
     #[error(
         "{root} contains files that do not belong to etcd: {names}. Nothing was started or changed. Empty the \
-         volume, or delete the PVC and the pod to get a new one",
-        root = root.display()
+         volume, or delete the PVC and the pod to get a new one"
     )]
     Foreign {
         /// The root of the volume.
@@ -100,11 +95,7 @@ pub enum VolumeError {
         names: String,
     },
     /// The volume to adopt contains the data of several members.
-    #[error(
-        "both {first} and {second} contain etcd data. Nothing was changed: keep only one of them on the volume",
-        first = first.display(),
-        second = second.display()
-    )]
+    #[error("both {first} and {second} contain etcd data. Nothing was changed: keep only one of them on the volume")]
     SeveralMembers {
         /// One of the directories.
         first: PathBuf,
@@ -113,7 +104,7 @@ pub enum VolumeError {
     },
 
     /// The member ID cannot be read from the WAL.
-    #[error("cannot read the member ID from {path}: {why}", path = path.display())]
+    #[error("cannot read the member ID from {path}: {why}")]
     Wal {
         /// The WAL segment.
         path: PathBuf,
@@ -144,23 +135,20 @@ pub enum Malformed {
 
 impl VolumeError {
     pub(crate) fn io<'a>(what: &'static str, path: &'a Path) -> impl FnOnce(io::Error) -> Self + 'a {
-        move |source| match source.kind() {
-            io::ErrorKind::PermissionDenied => Self::Denied {
-                what,
-                path: path.to_owned(),
-                source,
-                owner: owner(path).unwrap_or_default(),
-            },
-            _ if Errno::from_io_error(&source).is_some_and(|errno| BROKEN.contains(&errno)) => Self::Broken {
-                what,
-                path: path.to_owned(),
-                source,
-            },
-            _ => Self::Io {
-                what,
-                path: path.to_owned(),
-                source,
-            },
+        move |source| {
+            let path = path.to_owned();
+            if source.kind() == io::ErrorKind::PermissionDenied {
+                Self::Denied {
+                    owner: owner(&path).unwrap_or_default(),
+                    what,
+                    path,
+                    source,
+                }
+            } else if Errno::from_io_error(&source).is_some_and(|errno| BROKEN.contains(&errno)) {
+                Self::Broken { what, path, source }
+            } else {
+                Self::Io { what, path, source }
+            }
         }
     }
 }
