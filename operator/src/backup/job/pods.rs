@@ -114,16 +114,11 @@ pub(super) fn completes_its_job(pod: &Pod) -> bool {
 /// The obstacles specific to a Job's pod: a failed container is not restarted, and one that hangs delays Muster's.
 pub(super) fn obstacle(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     if let Some(exit) = exit(pod).filter(|exit| exit.started_at.is_some()) {
-        return Some(Obstacle {
-            reason: Reason::BackupInterrupted,
-            clause: format!("container {CONTAINER} exited with code {}", exit.exit_code),
-        });
+        let clause = format!("container {CONTAINER} exited with code {}", exit.exit_code);
+        return Some(Obstacle::new(Reason::BackupInterrupted, clause));
     }
     let clause = failed_init(pod).or_else(|| waits_for_others(pod, now).filter(|_| is_active(pod)))?;
-    Some(Obstacle {
-        reason: Reason::CreateContainerError,
-        clause,
-    })
+    Some(Obstacle::new(Reason::CreateContainerError, clause))
 }
 
 /// The init containers in reverse order. They start one after another, so the last one started is the one that blocks.

@@ -55,10 +55,7 @@ pub(super) fn held_by_others(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     } else {
         return None;
     };
-    Some(Obstacle {
-        reason: Reason::ContainerNotReady,
-        clause,
-    })
+    Some(Obstacle::new(Reason::ContainerNotReady, clause))
 }
 
 fn unready_container(status: &PodStatus, lasts: impl Fn(&Time) -> bool) -> Option<String> {

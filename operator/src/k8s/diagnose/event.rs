@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::Event;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 
-use super::{Obstacle, introduced, message, pod};
+use super::{Obstacle, message, pod};
 
 /// The age from which a failure Event counts. A first attempt may fail only because the caches of Kubernetes do not
 /// have a new object yet.
@@ -60,12 +60,7 @@ pub(crate) fn not_created(events: &[Event], pod: &str, since: Option<Timestamp>,
     let of_now = since.is_none_or(|since| at >= since - SLACK) && created.is_none_or(|created| at >= created);
     let words = words(failed);
     let cause = words.split_once(FAILED).map_or(words, |(_, cause)| cause);
-    of_now.then(|| {
-        Obstacle::new(
-            Reason::FailedCreate,
-            introduced("Kubernetes cannot create the pod", cause),
-        )
-    })
+    of_now.then(|| no_pod(cause))
 }
 
 /// Finds in a Job's Events why it cannot create a pod, unless it has created one since.
@@ -77,17 +72,18 @@ pub(crate) fn no_pod_of_job(events: &[Event]) -> Option<Obstacle> {
     let created = newest("SuccessfulCreate").and_then(last);
     let failed = newest(Reason::FailedCreate.name()).filter(|failed| created.is_none() || last(failed) > created)?;
     let words = words(failed);
-    let cause = words.strip_prefix("Error creating: ").unwrap_or(words);
-    let clause = introduced("Kubernetes cannot create the pod", cause);
-    Some(Obstacle::new(Reason::FailedCreate, clause))
+    Some(no_pod(words.strip_prefix("Error creating: ").unwrap_or(words)))
 }
 
 /// Finds why a Deployment has no pod. Its status repeats the Event of its ReplicaSet.
 pub(crate) fn no_pod_of_deployment(status: &DeploymentStatus) -> Option<Obstacle> {
     let mut conditions = status.conditions.iter().flatten();
     let failed = conditions.find(|it| it.type_ == "ReplicaFailure" && it.status == "True")?;
-    let clause = introduced("Kubernetes cannot create the pod", failed.message.as_deref()?);
-    Some(Obstacle::new(Reason::FailedCreate, clause))
+    failed.message.as_deref().map(no_pod)
+}
+
+fn no_pod(cause: &str) -> Obstacle {
+    Obstacle::quoting(Reason::FailedCreate, "Kubernetes cannot create the pod", cause)
 }
 
 /// Finds in a pod's Events why its volumes or its sandbox cannot be set up.
@@ -102,7 +98,7 @@ pub(crate) fn not_set_up(events: &[Event], now: Timestamp) -> Option<Obstacle> {
         let Some((reason, what)) = trouble.filter(|_| lasts(event, now)) else {
             continue;
         };
-        let told = Obstacle::new(*reason, introduced(what, words(event)));
+        let told = Obstacle::quoting(*reason, what, words(event));
         if !words(event).starts_with(AWAITED) {
             return Some(told);
         }
@@ -119,10 +115,7 @@ pub(crate) fn not_provisioned(events: &[Event], pvc: &str, now: Timestamp) -> Op
         .find(of)
         .filter(|event| lasts(event, now))?;
     let what = format!("PVC {pvc} cannot be provisioned");
-    Some(Obstacle::new(
-        Reason::ProvisioningFailed,
-        introduced(&what, words(failed)),
-    ))
+    Some(Obstacle::quoting(Reason::ProvisioningFailed, &what, words(failed)))
 }
 
 /// Finds in a PVC's Events why its volume expansion failed.
@@ -156,8 +149,8 @@ pub(crate) fn not_pulled(events: &[Event]) -> Option<Obstacle> {
             let same = other.involved_object.field_path.as_deref() == Some(path);
             same && last(other) > last(event) && other.reason.as_deref().is_some_and(|word| BEGUN.contains(&word))
         };
-        let clause = introduced(&pod::not_pulled(container), cause);
-        (!events.iter().any(later)).then(|| Obstacle::new(Reason::ImagePullBackOff, clause))
+        let what = pod::not_pulled(container);
+        (!events.iter().any(later)).then(|| Obstacle::quoting(Reason::ImagePullBackOff, &what, cause))
     })
 }
 

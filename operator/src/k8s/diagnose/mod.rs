@@ -31,10 +31,18 @@ pub(crate) struct Obstacle {
 }
 
 impl Obstacle {
-    fn new(reason: Reason, clause: impl Into<String>) -> Self {
+    pub(crate) fn new(reason: Reason, clause: impl Into<String>) -> Self {
         Self {
             reason,
             clause: clause.into(),
+        }
+    }
+
+    /// An obstacle whose clause is an introduction and the normalized message `said`, unless that is empty.
+    fn quoting(reason: Reason, introduction: &str, said: &str) -> Self {
+        match message::clause(said) {
+            said if said.is_empty() => Self::new(reason, introduction),
+            said => Self::new(reason, format!("{introduction}: {said}")),
         }
     }
 
@@ -54,13 +62,5 @@ impl Obstacle {
         let has = |words: &str| self.clause.contains(words);
         let is_missing = has("NewMounter initialization failed") && has("does not exist");
         self.reason == Reason::FailedMount && (is_missing || has("hostPath type check failed"))
-    }
-}
-
-/// Joins an introduction and the normalized message `said`, unless that is empty.
-fn introduced(introduction: &str, said: &str) -> String {
-    match message::clause(said) {
-        said if said.is_empty() => introduction.to_owned(),
-        said => format!("{introduction}: {said}"),
     }
 }

@@ -7,7 +7,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use muster_api::Reason;
 
-use super::{Obstacle, introduced};
+use super::Obstacle;
 
 /// Waiting reasons of a container whose image cannot be pulled. Transient ones such as `ContainerCreating` do not
 /// count.
@@ -112,12 +112,8 @@ fn unscheduled(pod: &Pod, now: Timestamp) -> Option<Obstacle> {
     let scheduled = conditions.iter().find(|condition| condition.type_ == "PodScheduled")?;
     let lasts = since(scheduled.last_transition_time.as_ref(), now).is_none_or(|time| time >= SCHEDULING);
     let message = scheduled.message.as_deref().unwrap_or_default();
-    (scheduled.status == "False" && lasts).then(|| {
-        Obstacle::new(
-            Reason::Unschedulable,
-            introduced("the pod cannot be scheduled", message),
-        )
-    })
+    let is_refused = scheduled.status == "False" && lasts;
+    is_refused.then(|| Obstacle::quoting(Reason::Unschedulable, "the pod cannot be scheduled", message))
 }
 
 /// The obstacle of a pod that no scheduler has looked at. It has neither conditions nor Events.
@@ -149,10 +145,10 @@ fn held_up(container: &ContainerStatus, now: Timestamp) -> Option<Obstacle> {
     }
     let ended = last_end(container).filter(|_| !recovered(container, now))?;
     let how = ended.reason.as_deref().unwrap_or("Error");
+    let message = ended.message.as_deref().unwrap_or_default();
     if NOT_STARTED.contains(&how) {
-        let message = ended.message.as_deref().unwrap_or_default();
-        let clause = introduced(&format!("container {name} cannot start"), message);
-        return Some(Obstacle::new(Reason::CreateContainerError, clause));
+        let what = format!("container {name} cannot start");
+        return Some(Obstacle::quoting(Reason::CreateContainerError, &what, message));
     }
     if how == Reason::OOMKilled.name() {
         let clause = format!("container {name} was killed because it exceeded its memory limit (OOMKilled)");
@@ -163,8 +159,7 @@ fn held_up(container: &ContainerStatus, now: Timestamp) -> Option<Obstacle> {
             "container {name} keeps exiting, most recently with code {} ({how})",
             ended.exit_code
         );
-        let clause = introduced(&what, ended.message.as_deref().unwrap_or_default());
-        Obstacle::new(Reason::CrashLoopBackOff, clause)
+        Obstacle::quoting(Reason::CrashLoopBackOff, &what, message)
     })
 }
 
@@ -177,10 +172,7 @@ pub(super) fn not_pulled(container: &str) -> String {
 fn told(reason: Reason, what: &str, waiting: &ContainerStateWaiting) -> Obstacle {
     let state = waiting.reason.as_deref().filter(|state| !TURNS.contains(state));
     let what = state.map_or_else(|| what.to_owned(), |state| format!("{what}: {state}"));
-    Obstacle::new(
-        reason,
-        introduced(&what, cause(waiting.message.as_deref().unwrap_or_default())),
-    )
+    Obstacle::quoting(reason, &what, cause(waiting.message.as_deref().unwrap_or_default()))
 }
 
 /// Extracts the cause from an image pull message. During a backoff, the kubelet appends the last error to its backoff
