@@ -3,14 +3,13 @@
 //! Only unfinished EtcdBackups and Jobs are watched: ten thousand clusters may each keep a week of finished ones.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Instant;
 
 use futures::{Stream, StreamExt, future};
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::{ApiResource, DynamicObject, ObjectMeta, PartialObjectMeta};
+use kube::api::{ApiResource, DynamicObject, PartialObjectMeta};
 use kube::runtime::reflector::{ObjectRef, Store};
 use kube::runtime::watcher;
 use kube::runtime::watcher::Event;
@@ -21,7 +20,7 @@ use muster_api::protocol::workload::DIFFERING;
 
 use crate::k8s::conditions::{digest_without_messages, reason_among};
 use crate::k8s::lenient::{self, Lenient, mapped};
-use crate::k8s::watch::{Kind, events};
+use crate::k8s::watch::{Kind, events, queue_key};
 use crate::k8s::watch_health::WatchHealth;
 use crate::runtime::concurrency::Lane;
 
@@ -116,20 +115,11 @@ fn working<E: Send>(
 /// resource version, which is a digest that does not change with the messages.
 fn key<K>(object: &DynamicObject, cluster: &str) -> PartialObjectMeta<K> {
     let cluster = object.data.pointer(cluster).and_then(|name| name.as_str());
-    let label = cluster.map(|name| BTreeMap::from([(CLUSTER_LABEL.to_owned(), name.to_owned())]));
-    let metadata = ObjectMeta {
-        name: object.metadata.name.clone(),
-        namespace: object.metadata.namespace.clone(),
-        uid: object.metadata.uid.clone(),
-        resource_version: reason_among(&object.data["status"], REFUSALS).map(|_| digest_without_messages(object)),
-        labels: label,
-        ..ObjectMeta::default()
-    };
-    PartialObjectMeta {
-        types: None,
-        metadata,
-        _phantom: PhantomData,
-    }
+    let refusal = reason_among(&object.data["status"], REFUSALS);
+    let mut key = queue_key::<K>(&object.metadata);
+    key.metadata.labels = cluster.map(|name| BTreeMap::from([(CLUSTER_LABEL.to_owned(), name.to_owned())]));
+    key.metadata.resource_version = refusal.map(|_| digest_without_messages(object));
+    key
 }
 
 /// The lane of a key. It follows from the stored status, so it is known right after a restart of the operator.

@@ -28,12 +28,12 @@ use tokio::sync::{Mutex, watch};
 use tokio::task::{JoinSet, yield_now};
 
 use crate::cluster::cache::ClusterKey;
-use crate::cluster::cache::feed::{Feed, key};
+use crate::cluster::cache::feed::Feed;
 use crate::cluster::cache::part::CachedKind;
 use crate::cluster::state::ControllerState;
 use crate::k8s::error::named;
 use crate::k8s::lenient::{self, Lenient};
-use crate::k8s::watch::{Kind, events};
+use crate::k8s::watch::{Kind, events, queue_key};
 
 mod client_secrets;
 mod new_specs;
@@ -77,7 +77,7 @@ impl Watches {
         let meanwhile = new_specs::new_specs(api.clone()).take_until(end_of_list);
         // `flatten` drops the stream once it has ended, which closes its request.
         let meanwhile = stream::iter([meanwhile]).flatten();
-        let meanwhile = meanwhile.map(|cluster| (Event::Apply(key(&cluster)), true));
+        let meanwhile = meanwhile.map(|cluster| (Event::Apply(queue_key(&cluster)), true));
         let all = self.names(api).map(|event| (event, false));
         let cache = self.state.cache.clone();
         stream::select(all, meanwhile).filter_map(move |(event, changed)| {

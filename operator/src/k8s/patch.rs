@@ -12,6 +12,7 @@ use serde_json::Value;
 use crate::k8s::decode;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
+use crate::k8s::read::namespaced;
 use crate::k8s::watch::Kind;
 
 /// Sends a merge patch, and returns the result. Here and below, `what` completes "cannot …".
@@ -101,9 +102,8 @@ pub(crate) fn as_operator() -> PostParams {
 
 /// Creates a Job. Succeeds if a Job of that name already exists.
 pub(crate) async fn create_job(client: &Client, namespace: &str, job: Job) -> Result<(), ReconcileError> {
-    let jobs: Api<Lenient<Job>> = Api::namespaced(client.clone(), namespace);
     let what = format!("create Job {}", job.name_any());
-    match create(&jobs, job, &what).await {
+    match create(&namespaced(client, namespace), job, &what).await {
         Err(error) if error.is_already_there() => Ok(()),
         created => created,
     }
@@ -112,7 +112,7 @@ pub(crate) async fn create_job(client: &Client, namespace: &str, job: Job) -> Re
 /// Deletes a Job and its pods. Succeeds if the Job is already gone.
 pub(crate) async fn delete_job(client: &Client, job: &ObjectMeta) -> Result<(), ReconcileError> {
     let name = job.name.as_deref().unwrap_or_default();
-    let jobs: Api<Lenient<Job>> = Api::namespaced(client.clone(), job.namespace.as_deref().unwrap_or_default());
+    let jobs = namespaced::<Job>(client, job.namespace.as_deref().unwrap_or_default());
     let mut parameters = delete_preconditions(job.uid.as_deref().unwrap_or_default(), None);
     parameters.propagation_policy = Some(PropagationPolicy::Background);
     unless_gone(jobs.delete(name, &parameters).await, &format!("delete Job {name}"))

@@ -1,9 +1,11 @@
 //! A watch stream for any kind, with streaming or paginated lists and a short backoff.
 
 use std::fmt::Debug;
+use std::marker::PhantomData;
 use std::time::Duration;
 
 use futures::{Stream, StreamExt, future};
+use kube::api::{ObjectMeta, PartialObjectMeta};
 use kube::runtime::utils::Backoff;
 use kube::runtime::watcher::Event;
 use kube::runtime::{WatchStreamExt, watcher};
@@ -56,6 +58,21 @@ where
         .take_while(|event| future::ready(!event.as_ref().is_err_and(|error| is_too_long(error))));
     let single = watcher(api, scope.page_size(1));
     stream.chain(pages).chain(single).backoff(WatchBackoff::default())
+}
+
+/// The key of an object in a work queue: only its namespace, name and UID.
+pub(crate) fn queue_key<K>(object: &ObjectMeta) -> PartialObjectMeta<K> {
+    let metadata = ObjectMeta {
+        name: object.name.clone(),
+        namespace: object.namespace.clone(),
+        uid: object.uid.clone(),
+        ..ObjectMeta::default()
+    };
+    PartialObjectMeta {
+        types: None,
+        metadata,
+        _phantom: PhantomData,
+    }
 }
 
 /// Whether the error means that the API server does not support streaming lists. `streamed` is whether a streaming list

@@ -9,7 +9,6 @@ use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
-use kube::api::ListParams;
 use kube::{Api, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::continuous::{self, archiver_name};
@@ -29,8 +28,7 @@ use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::belongs_to;
 use crate::k8s::patch::{self, delete_preconditions, merge, unless_gone};
-use crate::k8s::read::get;
-use crate::k8s::response_limits;
+use crate::k8s::read::{get, list};
 use crate::runtime::context::Context;
 use crate::runtime::retry::Next;
 
@@ -176,9 +174,8 @@ impl Archiver<'_> {
             return self.judge(running).await;
         }
         let members = Names::new(&self.schedule.spec.template.cluster_name).selector_text();
-        let members = ListParams::default().labels(&members);
-        let members = response_limits::list(&self.pods, &members, |_| Some(())).await;
-        if members.map_err(ReconcileError::reading("pods"))?.is_empty() {
+        let members = list(&self.pods, Some(&members), "pods", |_| Some(())).await?;
+        if members.is_empty() {
             self.stop(found, reason, message).await
         } else {
             Ok(self.judge(running).await?.polled())
@@ -243,10 +240,9 @@ impl Archiver<'_> {
     }
 
     async fn newest_pod(&self) -> Result<Option<Pod>, ReconcileError> {
-        let own = ListParams::default().labels(&selector_text(&deployment::selector(self.schedule)));
-        let active = |pod: Lenient<Pod>| Some(pods::slim(pod.into_inner())).filter(pods::is_active);
-        let found = response_limits::list(&self.pods, &own, active).await;
-        let found = found.map_err(ReconcileError::reading("pods"))?;
+        let own = selector_text(&deployment::selector(self.schedule));
+        let active = |pod| Some(pods::slim(pod)).filter(pods::is_active);
+        let found = list(&self.pods, Some(&own), "pods", active).await?;
         Ok(found.into_iter().max_by_key(ResourceExt::creation_timestamp))
     }
 

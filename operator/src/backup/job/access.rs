@@ -59,28 +59,18 @@ impl Access {
         let names = Names::new(cluster.name_any()).as_in(set);
         let namespace = cluster.namespace().unwrap_or_default();
         let template = set.spec.as_ref().map(|spec| &spec.template);
-        let reason = cluster.status.as_ref().and_then(|status| status.reason.as_deref());
+        let status = cluster.status.as_ref();
+        let reason = status.and_then(|status| status.reason.as_deref());
         let restore = cluster.spec.bootstrap.as_ref().and_then(|it| it.restore.as_ref());
+        let has_outage = status.is_some_and(|status| status.seats.iter().any(|seat| seat.outage.is_some()));
         Self {
             seats: replicas(set),
-            differing: cluster
-                .status
-                .iter()
-                .flat_map(|status| status.differing_seats())
-                .collect(),
+            differing: status.map(|status| status.differing_seats()).unwrap_or_default(),
             instance: cluster.uid().unwrap_or_default(),
             pin: restore.and_then(|it| it.pin(&format!("{namespace}/{names}"))),
             instead_of: cluster.annotations().get(RESTORE_INSTEAD_OF).cloned(),
-            is_formed: cluster
-                .status
-                .as_ref()
-                .is_some_and(|status| status.cluster_id.is_some() || status.bootstrapped),
-            may_be_recovered: restore.is_none()
-                && cluster
-                    .status
-                    .iter()
-                    .flat_map(|status| &status.seats)
-                    .any(|seat| seat.outage.is_some()),
+            is_formed: status.is_some_and(|status| status.cluster_id.is_some() || status.bootstrapped),
+            may_be_recovered: restore.is_none() && has_outage,
             is_refused: UNPLACED.iter().any(|unplaced| Some(unplaced.name()) == reason),
             tls: template.is_some_and(|template| transport(template).has_tls()),
             etcd_image: image(set).unwrap_or_default(),

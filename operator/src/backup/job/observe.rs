@@ -2,15 +2,12 @@
 
 use std::time::Duration;
 
-use futures::TryFutureExt;
-use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::{Job, JobCondition};
 use k8s_openapi::api::core::v1::{LimitRange, Pod, ResourceQuota};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
-use kube::api::ListParams;
-use kube::{Api, Resource, ResourceExt};
+use kube::{Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::BackupJob;
 use muster_api::protocol::backup_result::BackupResult;
@@ -22,13 +19,12 @@ use super::pods;
 use super::resources::ResourceBounds;
 use super::sidecar::{Attempts, SidecarStep};
 use crate::backup::BackupCause;
+use crate::k8s::decode;
 use crate::k8s::diagnose::Obstacle;
-use crate::k8s::diagnose::read::of_job;
-use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
+use crate::k8s::diagnose::read::{Events, of_job};
+use crate::k8s::error::{ReconcileError, named};
 use crate::k8s::ownership::controller;
-use crate::k8s::watch::Kind;
-use crate::k8s::{decode, response_limits};
+use crate::k8s::read::{get, list, namespaced};
 use crate::runtime::context::Context;
 
 /// A Job and the results of its pods.
@@ -62,13 +58,10 @@ pub(crate) struct JobEnd {
 /// A request failed.
 pub(crate) async fn reach(context: &Context, namespace: &str, name: &str) -> Result<Reachability, ReconcileError> {
     let clusters = decode::clusters(&context.client, namespace);
-    let sets: Api<Lenient<StatefulSet>> = Api::namespaced(context.client.clone(), namespace);
-    let (cluster, set) = futures::try_join!(
-        clusters.get_opt(name).map_err(ReconcileError::reading("EtcdCluster")),
-        sets.get_opt(name).map_err(ReconcileError::reading("StatefulSet")),
-    )?;
+    let sets = namespaced::<StatefulSet>(&context.client, namespace);
+    let (cluster, set) = futures::try_join!(get(&clusters, name, "EtcdCluster"), get(&sets, name, "StatefulSet"))?;
     let cluster = cluster.filter(|cluster| cluster.meta().deletion_timestamp.is_none());
-    let cluster = match cluster.map(|cluster| decode::read(cluster.into_inner())).transpose() {
+    let cluster = match cluster.map(decode::read).transpose() {
         Ok(cluster) => cluster,
         Err(unreadable) => {
             let message = format!("EtcdCluster {name}: {unreadable}.");
@@ -78,7 +71,6 @@ pub(crate) async fn reach(context: &Context, namespace: &str, name: &str) -> Res
             )));
         }
     };
-    let set = set.map(Lenient::into_inner);
     Ok(Reachability::new(name, cluster.as_ref(), set.as_ref()))
 }
 
@@ -93,9 +85,11 @@ pub(crate) async fn settings<'a>(
 ) -> Result<JobSettings<'a>, ReconcileError> {
     let mut settings = unbounded(context, access);
     if job.is_none_or(|job| job.resources.is_none()) {
+        let ranges = namespaced::<LimitRange>(&context.client, &access.namespace);
+        let quotas = namespaced::<ResourceQuota>(&context.client, &access.namespace);
         let (ranges, quotas) = futures::try_join!(
-            all::<LimitRange>(context, &access.namespace, "LimitRanges"),
-            all::<ResourceQuota>(context, &access.namespace, "ResourceQuotas"),
+            list(&ranges, None, "LimitRanges", Some),
+            list(&quotas, None, "ResourceQuotas", Some),
         )?;
         settings.bounds = ResourceBounds::new(&ranges, &quotas);
     }
@@ -112,64 +106,41 @@ pub(crate) fn unbounded<'a>(context: &'a Context, access: &'a Access) -> JobSett
     }
 }
 
-/// Lists a kind in a namespace.
-async fn all<K>(context: &Context, namespace: &str, what: &'static str) -> Result<Vec<K>, ReconcileError>
-where
-    K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Kind,
-{
-    let api: Api<Lenient<K>> = Api::namespaced(context.client.clone(), namespace);
-    let found = response_limits::list(&api, &ListParams::default(), |found| Some(found.into_inner())).await;
-    found.map_err(ReconcileError::reading(what))
-}
-
 /// Reads a Job and its pods, if the Job exists.
 ///
 /// # Errors
 /// A request failed.
 pub(crate) async fn job(context: &Context, namespace: &str, name: &str) -> Result<Option<JobView>, ReconcileError> {
-    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
-    let found = jobs.get_opt(name).await.map_err(ReconcileError::reading("Job"))?;
-    let Some(job) = found.map(Lenient::into_inner) else {
+    let Some(job) = get(&namespaced::<Job>(&context.client, namespace), name, "Job").await? else {
         return Ok(None);
     };
-    let pods: Api<Lenient<Pod>> = Api::namespaced(context.client.clone(), namespace);
-    let of = ListParams::default().labels(&format!("batch.kubernetes.io/job-name={name}"));
-    let owned = |pod: Lenient<Pod>| {
-        let owner = pod.meta().owner_references.iter().flatten().next()?;
-        (Some(&owner.uid) == job.metadata.uid.as_ref()).then(|| pods::slim(pod.into_inner()))
+    let of = format!("batch.kubernetes.io/job-name={name}");
+    let owned = |pod: Pod| {
+        let owner = pod.owner_references().first()?;
+        (Some(&owner.uid) == job.metadata.uid.as_ref()).then(|| pods::slim(pod))
     };
-    let mut pods = response_limits::list(&pods, &of, owned)
-        .await
-        .map_err(ReconcileError::reading("pods"))?;
+    let mut pods = list(&namespaced(&context.client, namespace), Some(&of), "pods", owned).await?;
     pods.sort_by_key(|pod| std::cmp::Reverse(pod.creation_timestamp()));
     let now = Timestamp::now();
     let view = JobView::new(&job, &pods, now);
     let obstacle = if view.works || view.has_succeeded() {
         None
     } else {
-        obstacle(context, namespace, &job, pods.first(), now).await
+        let events = Events::new(&context.client, namespace, named(&job));
+        obstacle(&events, &job, pods.first(), now).await
     };
     Ok(Some(JobView { obstacle, ..view }))
 }
 
 /// Finds what keeps Muster's container from running, or has terminated it without a result.
-async fn obstacle(
-    context: &Context,
-    namespace: &str,
-    job: &Job,
-    newest: Option<&Pod>,
-    now: Timestamp,
-) -> Option<Obstacle> {
+async fn obstacle(events: &Events, job: &Job, newest: Option<&Pod>, now: Timestamp) -> Option<Obstacle> {
     if job.spec.as_ref().is_some_and(|spec| spec.suspend == Some(true)) {
-        return Some(Obstacle {
-            reason: Reason::FailedCreate,
-            clause: "the Job has spec.suspend: true, which a queueing controller or an administrator has set"
-                .to_owned(),
-        });
+        let clause = "the Job has spec.suspend: true, which a queueing controller or an administrator has set";
+        return Some(Obstacle::new(Reason::FailedCreate, clause));
     }
     // If an attempt left a result, only the next pod can have an obstacle. The exit of a sidecar is not the cause.
     let newest = newest.filter(|pod| !pods::has_result(pod));
-    let found = of_job(&context.client, namespace, job, newest, now).await;
+    let found = of_job(events, job, newest, now).await;
     found.or_else(|| pods::obstacle(newest?, now))
 }
 

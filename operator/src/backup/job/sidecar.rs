@@ -13,8 +13,7 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use kube::api::Patch;
-use kube::{Api, ResourceExt};
+use kube::ResourceExt;
 use muster_api::protocol::backup_result::BackupResult;
 use muster_api::protocol::names::BACKUP_ATTEMPTS;
 use serde::{Deserialize, Serialize};
@@ -22,8 +21,8 @@ use serde_json::{Value, json};
 
 use super::pods;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
-use crate::k8s::patch::{delete_job, merging};
+use crate::k8s::patch::{delete_job, merge};
+use crate::k8s::read::namespaced;
 use crate::runtime::context::Context;
 
 /// The seconds before the second attempt. The delay doubles with each failure, as the Job controller's does.
@@ -112,11 +111,8 @@ pub(crate) async fn act(context: &Context, job: &ObjectMeta, step: Option<&Sidec
     patch["metadata"]["resourceVersion"] = json!(job.resource_version);
     let namespace = job.namespace.as_deref().unwrap_or_default();
     let name = job.name.as_deref().unwrap_or_default();
-    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
-    let patched = jobs.patch(name, &merging(), &Patch::Merge(patch)).await;
-    patched
-        .map(drop)
-        .map_err(ReconcileError::writing(format!("retry Job {name}")))
+    let jobs = namespaced::<Job>(&context.client, namespace);
+    merge(&jobs, name, &patch, &format!("retry Job {name}")).await.map(drop)
 }
 
 #[cfg(test)]

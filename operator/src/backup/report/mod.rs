@@ -5,7 +5,6 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
-use kube::api::ListParams;
 use kube::runtime::events::EventType;
 use muster_api::Reason;
 use muster_api::crd::backup::EtcdBackup;
@@ -22,8 +21,7 @@ use crate::k8s::decode;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::events::event;
 use crate::k8s::patch::apply_status;
-use crate::k8s::read::get;
-use crate::k8s::response_limits;
+use crate::k8s::read::{get, list};
 use crate::runtime::context::Context;
 
 pub(crate) mod schedules;
@@ -50,12 +48,8 @@ pub(super) async fn report(
     let others = others.iter().filter(counts);
     let complaint = others.filter_map(schedules::complaint).next();
     let failed = status.snapshot.is_none() || is_doubtful(status);
-    let ended = EndedBackup {
-        name: backup.name.as_deref().unwrap_or_default(),
-        status,
-        complaint,
-    };
-    let (condition, last) = ended.outcome(&cluster, &Time(Timestamp::now()));
+    let name = backup.name.as_deref().unwrap_or_default();
+    let (condition, last) = after_backup(&cluster, name, status, complaint, &Time(Timestamp::now()));
     if failed {
         let event = event(EventType::Warning, failure(status), &condition.message);
         context.events.publish(&cluster, &[event]).await;
@@ -146,14 +140,12 @@ async fn last_ended(
     cluster: &str,
 ) -> Result<Option<(String, EtcdBackupStatus)>, ReconcileError> {
     let backups = decode::objects::<EtcdBackup>(&context.client, namespace);
-    let all = ListParams::default();
-    let ended = response_limits::list(&backups, &all, |backup| {
-        let backup = backup.into_inner();
+    let ended = list(&backups, None, "EtcdBackups", |backup| {
         let status = decode::decode::<EtcdBackupStatus>("status", &backup.data["status"]).ok()?;
         let counts = backup.data["spec"]["clusterName"] == cluster && status.completed_at.is_some();
         counts.then(|| (backup.name_any(), status))
     });
-    let ended = ended.await.map_err(ReconcileError::reading("EtcdBackups"))?;
+    let ended = ended.await?;
     Ok(ended.into_iter().max_by_key(|(_, status)| status.completed_at.clone()))
 }
 
@@ -177,12 +169,7 @@ fn with_schedules(
     if let Some((name, status)) = &last_ended
         && (status.snapshot.is_none() || is_doubtful(status))
     {
-        let (condition, _) = EndedBackup {
-            name,
-            status,
-            complaint: None,
-        }
-        .outcome(cluster, now);
+        let (condition, _) = after_backup(cluster, name, status, None, now);
         return Some(condition);
     }
     let finding = match schedules.iter().find_map(schedules::complaint) {
@@ -228,50 +215,40 @@ async fn write(
     Ok(())
 }
 
-/// A finished backup.
-struct EndedBackup<'a> {
-    name: &'a str,
-    status: &'a EtcdBackupStatus,
-    /// The reason and the message for another schedule of the cluster that produces no backups. A success here does not
-    /// hide it.
+/// The condition after the backup `name` has finished, and the last successful backup: the one with the newest snapshot,
+/// whichever finished last. `complaint` is the reason and the message for another schedule of the cluster that produces no
+/// backups. A success here does not hide it.
+fn after_backup(
+    cluster: &EtcdCluster,
+    name: &str,
+    status: &EtcdBackupStatus,
     complaint: Option<(Reason, String)>,
-}
-
-impl EndedBackup<'_> {
-    /// The condition, and the last successful backup: the one with the newest snapshot, whichever finished last.
-    fn outcome(self, cluster: &EtcdCluster, now: &Time) -> (Condition, Option<LastBackup>) {
-        let Self {
-            name,
-            status,
-            complaint,
-        } = self;
-        let before = cluster.status.as_ref().and_then(|status| status.last_backup.clone());
-        let confirmed = status.snapshot.as_ref().filter(|snapshot| !snapshot.doubtful);
-        let saved = confirmed.map(|snapshot| LastBackup {
-            name: name.to_owned(),
-            taken_at: snapshot.taken_at.clone(),
-            revision: Some(snapshot.revision),
-            cluster_id: Some(snapshot.cluster_id),
-        });
-        let last = before
-            .into_iter()
-            .chain(saved.clone())
-            .max_by(|a, b| a.taken_at.cmp(&b.taken_at));
-        let good = good(last.as_ref());
-        let finding = match (saved, complaint) {
-            (Some(_), None) => Finding::new(BACKED_UP, true, Reason::BackedUp, good),
-            (Some(_), Some((reason, complaint))) => {
-                Finding::new(BACKED_UP, false, reason, format!("{complaint} {good}"))
-            }
-            (None, _) => {
-                let why = status.message.as_deref().unwrap_or_default();
-                let outcome = if is_doubtful(status) { "is doubtful" } else { "failed" };
-                let message = format!("EtcdBackup {name} {outcome}: {why} {good}");
-                Finding::new(BACKED_UP, false, failure(status), message)
-            }
-        };
-        (finding.condition(cluster, now), last)
-    }
+    now: &Time,
+) -> (Condition, Option<LastBackup>) {
+    let before = cluster.status.as_ref().and_then(|status| status.last_backup.clone());
+    let confirmed = status.snapshot.as_ref().filter(|snapshot| !snapshot.doubtful);
+    let saved = confirmed.map(|snapshot| LastBackup {
+        name: name.to_owned(),
+        taken_at: snapshot.taken_at.clone(),
+        revision: Some(snapshot.revision),
+        cluster_id: Some(snapshot.cluster_id),
+    });
+    let last = before
+        .into_iter()
+        .chain(saved.clone())
+        .max_by(|a, b| a.taken_at.cmp(&b.taken_at));
+    let good = good(last.as_ref());
+    let finding = match (saved, complaint) {
+        (Some(_), None) => Finding::new(BACKED_UP, true, Reason::BackedUp, good),
+        (Some(_), Some((reason, complaint))) => Finding::new(BACKED_UP, false, reason, format!("{complaint} {good}")),
+        (None, _) => {
+            let why = status.message.as_deref().unwrap_or_default();
+            let outcome = if is_doubtful(status) { "is doubtful" } else { "failed" };
+            let message = format!("EtcdBackup {name} {outcome}: {why} {good}");
+            Finding::new(BACKED_UP, false, failure(status), message)
+        }
+    };
+    (finding.condition(cluster, now), last)
 }
 
 fn good(last: Option<&LastBackup>) -> String {
@@ -311,12 +288,7 @@ mod tests {
         status: &EtcdBackupStatus,
         now: &Time,
     ) -> (Condition, Option<LastBackup>) {
-        let ended = EndedBackup {
-            name,
-            status,
-            complaint: None,
-        };
-        ended.outcome(cluster, now)
+        after_backup(cluster, name, status, None, now)
     }
 
     #[test]
@@ -329,12 +301,8 @@ mod tests {
             ..EtcdBackupScheduleStatus::default()
         });
         let status = status(Some("2027-01-02T00:00:00Z"));
-        let ended = EndedBackup {
-            name: "hourly-7",
-            status: &status,
-            complaint: schedules::complaint(&offsite),
-        };
-        let (condition, last) = ended.outcome(&cluster, &Time(Timestamp::UNIX_EPOCH));
+        let complaint = schedules::complaint(&offsite);
+        let (condition, last) = after_backup(&cluster, "hourly-7", &status, complaint, &Time(Timestamp::UNIX_EPOCH));
         assert_eq!(
             (condition.status.as_str(), last.unwrap().name),
             ("False", "hourly-7".into())

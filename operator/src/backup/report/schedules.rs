@@ -1,7 +1,7 @@
 //! Lists a cluster's EtcdBackupSchedules, and reads and writes their status for both controllers.
 
 use kube::ResourceExt;
-use kube::api::{ListParams, Patch};
+use kube::api::Patch;
 use muster_api::Reason;
 use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
 use serde_json::json;
@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::patch::{merging, unless_gone};
-use crate::k8s::response_limits;
+use crate::k8s::read::list;
 use crate::runtime::context::Context;
 
 /// The prefix of a blocked schedule's message, by which that state is recognized.
@@ -39,9 +39,7 @@ pub(crate) async fn all_schedules(
     cluster: &str,
 ) -> Result<Vec<EtcdBackupSchedule>, ReconcileError> {
     let stored = objects::<EtcdBackupSchedule>(&context.client, namespace);
-    let all = ListParams::default();
-    let found = response_limits::list(&stored, &all, |schedule| {
-        let schedule = schedule.into_inner();
+    let found = list(&stored, None, "EtcdBackupSchedules", |schedule| {
         let spec = decode::<EtcdBackupScheduleSpec>("spec", &schedule.data["spec"]).ok()?;
         (spec.template.cluster_name == cluster).then(|| EtcdBackupSchedule {
             metadata: schedule.metadata,
@@ -49,7 +47,7 @@ pub(crate) async fn all_schedules(
             status: decode::<EtcdBackupScheduleStatus>("status", &schedule.data["status"]).ok(),
         })
     });
-    let mut found = found.await.map_err(ReconcileError::reading("EtcdBackupSchedules"))?;
+    let mut found = found.await?;
     found.sort_by_key(ResourceExt::name_any);
     Ok(found)
 }

@@ -3,8 +3,8 @@
 
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use kube::api::{DynamicObject, ListParams, Patch};
-use kube::{Api, ResourceExt};
+use kube::ResourceExt;
+use kube::api::{DynamicObject, Patch};
 use muster_api::crd::backup::{BackupPhase, EtcdBackup, EtcdBackupStatus};
 use muster_api::protocol::backup_result::BackupResult;
 use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_MANUAL, BACKUP_RESULT, BACKUP_SCHEDULE};
@@ -14,9 +14,8 @@ use crate::backup::job::observe::{JobView, is_job_of, schedule_of};
 use crate::backup::report::{is_doubtful, report, schedules};
 use crate::k8s::decode::objects;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::{delete_preconditions, merging, unless_gone};
-use crate::k8s::response_limits;
+use crate::k8s::read::{list, namespaced};
 use crate::runtime::context::Context;
 
 /// The number of failed EtcdBackups to keep per schedule. Retention never deletes them, as they have no snapshot.
@@ -55,9 +54,11 @@ pub(super) async fn follow_up(
         _ => &[],
     };
     let backups = objects::<EtcdBackup>(&context.client, namespace);
-    let of = ListParams::default().labels(&format!("{BACKUP_SCHEDULE}={schedule},{BACKUP_ENDED},!{BACKUP_MANUAL}"));
-    let past = response_limits::list(&backups, &of, |backup| Some(PastBackup::new(&backup.into_inner()))).await;
-    for past in outdated(past.map_err(ReconcileError::reading("EtcdBackups"))?, pruned) {
+    let of = format!("{BACKUP_SCHEDULE}={schedule},{BACKUP_ENDED},!{BACKUP_MANUAL}");
+    let past = list(&backups, Some(&of), "EtcdBackups", |backup| {
+        Some(PastBackup::new(&backup))
+    });
+    for past in outdated(past.await?, pruned) {
         match backups.delete(&past.name, &delete_preconditions(&past.uid, None)).await {
             Err(kube::Error::Api(status)) if status.is_not_found() || status.is_conflict() => {}
             deleted => drop(deleted.map_err(ReconcileError::writing(format!("delete EtcdBackup {}", past.name)))?),
@@ -80,7 +81,7 @@ pub(super) async fn forget(
     let name = backup.name.as_deref().unwrap_or_default();
     let labels = json!({ BACKUP_ENDED: status.phase.map(BackupPhase::name) });
     let patch = Patch::Merge(json!({ "metadata": { "labels": labels } }));
-    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
+    let jobs = namespaced::<Job>(&context.client, namespace);
     let found = jobs
         .get_metadata_opt(name)
         .await

@@ -8,7 +8,7 @@ use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret, ServiceAccount};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::PostParams;
-use kube::{Api, Resource, ResourceExt};
+use kube::{Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 
@@ -17,6 +17,7 @@ use crate::backup::job::observe::JobView;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::as_operator;
+use crate::k8s::read::namespaced;
 use crate::k8s::watch::Kind;
 use crate::runtime::context::Context;
 
@@ -75,7 +76,7 @@ where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Kind,
 {
     let Some(name) = name else { return Ok(None) };
-    let api: Api<Lenient<K>> = Api::namespaced(context.client.clone(), namespace);
+    let api = namespaced::<K>(&context.client, namespace);
     // A value such as NAMESPACE/NAME would change the request's path.
     let is_name = name.starts_with(|first: char| first.is_ascii_alphanumeric())
         && name
@@ -130,7 +131,7 @@ async fn rejected(
         owner.controller = Some(true);
         vec![owner]
     });
-    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), &schedule.namespace().unwrap_or_default());
+    let jobs = namespaced::<Job>(&context.client, &schedule.namespace().unwrap_or_default());
     let parameters = PostParams {
         dry_run: true,
         ..as_operator()

@@ -6,8 +6,8 @@ use std::time::Duration;
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use k8s_openapi::jiff::Timestamp;
-use kube::api::{DynamicObject, ListParams, Patch};
-use kube::{Api, Resource, ResourceExt};
+use kube::api::{DynamicObject, Patch};
+use kube::{Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::backup::EtcdBackup;
 use muster_api::crd::backup::continuous::is_failing;
@@ -24,11 +24,9 @@ use super::watch::place;
 use super::{BackupCause, ScheduleKey, archiver, report};
 use crate::k8s::decode::{decode, objects};
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{belongs_to, controller};
 use crate::k8s::patch::{apply, create, merge, merging};
-use crate::k8s::read::get;
-use crate::k8s::response_limits;
+use crate::k8s::read::{get, list, namespaced};
 use crate::runtime::context::Context;
 use crate::runtime::retry::Next;
 
@@ -116,11 +114,9 @@ async fn record(
     namespace: &str,
     schedule: &str,
 ) -> Result<(Option<(String, Option<Time>)>, Option<String>), ReconcileError> {
-    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
-    let of = ListParams::default().labels(&format!("{BACKUP_SCHEDULE}={schedule},!{BACKUP_ENDED}"));
-    let mut jobs = response_limits::list(&jobs, &of, |job| Some(slim(job.into_inner().metadata)))
-        .await
-        .map_err(ReconcileError::reading("Jobs"))?;
+    let jobs = namespaced::<Job>(&context.client, namespace);
+    let of = format!("{BACKUP_SCHEDULE}={schedule},!{BACKUP_ENDED}");
+    let mut jobs = list(&jobs, Some(&of), "Jobs", |job| Some(slim(job.metadata))).await?;
     let backups = objects::<EtcdBackup>(&context.client, namespace);
     jobs.sort_by_key(|job| job.creation_timestamp.clone());
     let mut refusal = None;
@@ -192,7 +188,7 @@ async fn apply_cron_job(
     active: Option<&str>,
 ) -> Result<(Option<BackupCause>, Next), ReconcileError> {
     let name = schedule.name_any();
-    let cron_jobs: Api<Lenient<CronJob>> = Api::namespaced(context.client.clone(), namespace);
+    let cron_jobs = namespaced::<CronJob>(&context.client, namespace);
     let found = get(&cron_jobs, &name, "CronJob").await?;
     if found
         .as_ref()

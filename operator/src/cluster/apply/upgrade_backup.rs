@@ -12,7 +12,7 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use kube::{Api, Resource, ResourceExt};
+use kube::{Resource, ResourceExt};
 use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use muster_api::crd::backup::{BackupPhase, EtcdBackupStatus};
 use muster_api::crd::cluster::EtcdCluster;
@@ -30,8 +30,8 @@ use crate::backup::schedule::cron_job;
 use crate::cluster::desired::{ExistingData, ResolvedSpec, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::patch::create_job;
+use crate::k8s::read::namespaced;
 use crate::runtime::context::Context;
 
 /// The delay between a failed backup and the next attempt.
@@ -156,7 +156,7 @@ async fn check_or_start(
 
 /// Whether the named Job exists and is labelled as finished, so that no EtcdBackup will be created for it again.
 async fn has_ended(context: &Context, namespace: &str, name: &str) -> Result<bool, ReconcileError> {
-    let jobs: Api<Lenient<Job>> = Api::namespaced(context.client.clone(), namespace);
+    let jobs = namespaced::<Job>(&context.client, namespace);
     let job = jobs
         .get_metadata_opt(name)
         .await

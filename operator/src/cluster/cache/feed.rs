@@ -12,6 +12,7 @@ use muster_api::protocol::names::CLAIM_TEMPLATE;
 use super::Cache;
 use super::part::CachedKind;
 use crate::cluster::cache::ClusterKey;
+use crate::k8s::watch::queue_key;
 
 /// Applies the events of one watch to the cache.
 pub(crate) struct Feed<K> {
@@ -97,8 +98,8 @@ impl Feed<DynamicObject> {
     /// individual changes, so that no cluster waits for the end of a long list. An unchanged cluster is left out.
     pub(crate) fn names(&mut self, event: Event<DynamicObject>) -> Vec<Event<ClusterKey>> {
         let there = match &event {
-            Event::InitApply(cluster) | Event::Apply(cluster) => Some(Event::Apply(key(&cluster.metadata))),
-            Event::Delete(cluster) => Some(Event::Delete(key(&cluster.metadata))),
+            Event::InitApply(cluster) | Event::Apply(cluster) => Some(Event::Apply(queue_key(&cluster.metadata))),
+            Event::Delete(cluster) => Some(Event::Delete(queue_key(&cluster.metadata))),
             Event::Init | Event::InitDone => None,
         };
         let complete = matches!(event, Event::InitDone);
@@ -106,28 +107,13 @@ impl Feed<DynamicObject> {
         let there = there.filter(|event| !changed.is_empty() || matches!(event, Event::Delete(_)));
         let gone = changed.into_iter().filter(|_| complete);
         let gone = gone.map(|cluster| {
-            Event::Delete(key(&ObjectMeta {
+            Event::Delete(queue_key(&ObjectMeta {
                 name: Some(cluster.name),
                 namespace: cluster.namespace,
                 ..ObjectMeta::default()
             }))
         });
         there.into_iter().chain(gone).collect()
-    }
-}
-
-/// The queue key of an EtcdCluster: only its namespace, name and UID.
-pub(crate) fn key(cluster: &ObjectMeta) -> ClusterKey {
-    let metadata = ObjectMeta {
-        name: cluster.name.clone(),
-        namespace: cluster.namespace.clone(),
-        uid: cluster.uid.clone(),
-        ..ObjectMeta::default()
-    };
-    ClusterKey {
-        types: None,
-        metadata,
-        _phantom: PhantomData,
     }
 }
 

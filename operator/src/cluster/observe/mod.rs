@@ -3,11 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use futures::TryFutureExt;
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
-use kube::api::ListParams;
 use kube::{Api, Client, Resource, ResourceExt};
 use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
@@ -16,14 +14,14 @@ use muster_api::protocol::names::{Names, selector_text};
 
 pub(crate) use self::pvcs::PvcView;
 pub(crate) use self::pvcs::VolumeView;
+use crate::k8s::decode;
 use crate::k8s::diagnose::absence::Absence;
 use crate::k8s::diagnose::silence::{Silence, silence};
 use crate::k8s::diagnose::{self, Obstacle};
 use crate::k8s::error::ReconcileError;
 use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, has_v1_labels};
-use crate::k8s::read::get;
-use crate::k8s::{decode, response_limits};
+use crate::k8s::read::{get, list, namespaced};
 
 mod admission;
 pub(crate) mod birth_record;
@@ -126,17 +124,16 @@ pub(crate) async fn observe(
 ) -> Result<Option<ObservedCluster>, ReconcileError> {
     let names = Names::new(name);
     let clusters = decode::clusters(client, namespace);
-    let sets: Api<Lenient<StatefulSet>> = Api::namespaced(client.clone(), namespace);
-    let records: Api<Lenient<ConfigMap>> = Api::namespaced(client.clone(), namespace);
-    let pods: Api<Lenient<Pod>> = Api::namespaced(client.clone(), namespace);
-
-    let selected = ListParams::default().labels(&names.selector_text());
+    let sets = namespaced::<StatefulSet>(client, namespace);
+    let records = namespaced::<ConfigMap>(client, namespace);
+    let pods = namespaced::<Pod>(client, namespace);
+    let selected = names.selector_text();
     let record = names.birth_record();
     let (cluster, set, record, found) = futures::try_join!(
         get(&clusters, name, "EtcdCluster"),
         get(&sets, names.stateful_set(), "StatefulSet"),
         get(&records, &record, "birth record"),
-        response_limits::list(&pods, &selected, |pod| seen(&names, pod.0)).map_err(ReconcileError::reading("pods")),
+        list(&pods, Some(&selected), "pods", |pod| seen(&names, pod)),
     )?;
     let Some(cluster) = cluster.filter(|cluster| cluster.meta().deletion_timestamp.is_none()) else {
         return Ok(None);
@@ -198,9 +195,8 @@ async fn with_legacy_pods(
     mut pods: Vec<(PodView, Pod)>,
     has_selector: bool,
 ) -> Result<(Vec<(PodView, Pod)>, bool), ReconcileError> {
-    let selected = ListParams::default().labels(&selector_text(&names.legacy_labels()));
-    let listed = response_limits::list(api, &selected, |pod| seen(names, pod.0)).await;
-    let mut listed = listed.map_err(ReconcileError::reading("pods"))?;
+    let selected = selector_text(&names.legacy_labels());
+    let mut listed = list(api, Some(&selected), "pods", |pod| seen(names, pod)).await?;
     listed.retain(|(view, _)| pods.iter().all(|(known, _)| known.seat != view.seat));
     let needs_selector = has_selector || listed.iter().any(|(view, _)| !view.terminating);
     pods.extend(listed);

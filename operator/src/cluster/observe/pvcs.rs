@@ -5,8 +5,8 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference, Time};
-use kube::api::{ListParams, PartialObjectMeta};
-use kube::{Api, Client, Resource};
+use kube::Client;
+use kube::api::PartialObjectMeta;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::protocol::names::{CLAIM_CLUSTER, CLAIM_POD, CLAIM_SIZE, Names};
@@ -16,9 +16,8 @@ use muster_api::values::id::HexId;
 use super::PodView;
 use crate::cluster::observe::format_v1;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
 use crate::k8s::ownership::{self, ClusterIdentity};
-use crate::k8s::response_limits;
+use crate::k8s::read::{get, list, namespaced};
 
 /// The annotation that the PersistentVolume controller sets once a PVC is bound.
 const BOUND: &str = "pv.kubernetes.io/bind-completed";
@@ -130,21 +129,18 @@ pub(super) async fn read(
     all: bool,
     was_legacy: bool,
 ) -> Result<Vec<PvcView>, ReconcileError> {
-    let api: Api<Lenient<PartialObjectMeta<PersistentVolumeClaim>>> = Api::namespaced(client.clone(), namespace);
-    let labelled = ListParams::default().labels(&names.selector_text());
+    let api = namespaced::<PartialObjectMeta<PersistentVolumeClaim>>(client, namespace);
     let view = |metadata: &ObjectMeta| {
         let mut view = PvcView::of(names, metadata)?;
         view.legacy = was_legacy && format_v1::is_pvc(metadata, names);
         view.labelled |= view.legacy;
         Some(view)
     };
-    let listed = response_limits::list(&api, &labelled, |pvc| view(pvc.meta())).await;
-    let mut pvcs = listed.map_err(ReconcileError::reading("PVCs"))?;
+    let mut pvcs = list(&api, Some(&names.selector_text()), "PVCs", |pvc| view(&pvc.metadata)).await?;
     let unseen = unseen(&pvcs, pods, all);
     let wanted: Vec<String> = unseen.map(|seat| names.claim(seat)).collect();
-    let found = try_join_all(wanted.iter().map(|name| api.get_opt(name))).await;
-    let found = found.map_err(ReconcileError::reading("PVCs"))?;
-    pvcs.extend(found.iter().flatten().filter_map(|pvc| view(pvc.meta())));
+    let found = try_join_all(wanted.iter().map(|name| get(&api, name, "PVCs"))).await?;
+    pvcs.extend(found.iter().flatten().filter_map(|pvc| view(&pvc.metadata)));
     Ok(pvcs)
 }
 

@@ -1,12 +1,11 @@
 //! Reads the ControllerRevision of a pod template that the StatefulSet no longer has.
 
 use k8s_openapi::api::apps::v1::{ControllerRevision, StatefulSet};
-use kube::{Api, Client};
+use kube::Client;
 
 use super::PodView;
 use crate::k8s::error::ReconcileError;
-use crate::k8s::lenient::Lenient;
-use crate::k8s::read::get;
+use crate::k8s::read::{get, namespaced};
 use crate::k8s::template_digest;
 
 /// Reads the revision of pods that have no StatefulSet, or that of the operator's template if another writer has
@@ -24,7 +23,7 @@ pub(super) async fn read(
     if written == Some(None) {
         return Ok(None);
     }
-    let revisions: Api<Lenient<ControllerRevision>> = Api::namespaced(client.clone(), namespace);
+    let revisions = namespaced::<ControllerRevision>(client, namespace);
     for name in candidates(set, pods) {
         let found = get(&revisions, &name, "ControllerRevision").await?;
         let fits =

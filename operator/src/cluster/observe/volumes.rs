@@ -5,7 +5,7 @@
 use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
-use kube::{Api, Client, ResourceExt};
+use kube::{Client, ResourceExt};
 use muster_api::crd::cluster::{EtcdCluster, Storage};
 use muster_api::crd::sizes::DEFAULT_VOLUME_SIZE;
 use muster_api::quantity;
@@ -16,7 +16,7 @@ use crate::cluster::observe::stateful_set::template_size;
 use crate::k8s::diagnose::event;
 use crate::k8s::diagnose::read::Events;
 use crate::k8s::error::{ReconcileError, named};
-use crate::k8s::lenient::Lenient;
+use crate::k8s::read::{get, namespaced};
 
 /// Sets [`PvcView::volume`] for the bound PVCs that may be too small.
 ///
@@ -32,13 +32,13 @@ pub(super) async fn read(
         return Ok(());
     };
     let namespace = cluster.namespace().unwrap_or_default();
-    let api: Api<Lenient<PersistentVolumeClaim>> = Api::namespaced(client.clone(), &namespace);
+    let api = namespaced::<PersistentVolumeClaim>(client, &namespace);
     let events = Events::new(client, &namespace, named(cluster));
     let (api, events) = (&api, &events);
     let unsure = pvcs.iter_mut().filter(|pvc| may_be_small(pvc, set, wanted));
     let reads = unsure.map(|pvc| async move {
-        let whole = api.get_opt(&pvc.name).await?;
-        pvc.volume = whole.as_ref().and_then(|whole| VolumeView::of(&whole.0)).map(Box::new);
+        let whole = get(api, &pvc.name, "PVCs").await?;
+        pvc.volume = whole.as_ref().and_then(VolumeView::of).map(Box::new);
         // Some Kubernetes versions report the failure only in an Event.
         if let Some(volume) = pvc
             .volume
@@ -49,8 +49,7 @@ pub(super) async fn read(
         }
         Ok(())
     });
-    let done: Result<Vec<()>, kube::Error> = try_join_all(reads).await;
-    done.map(drop).map_err(ReconcileError::reading("PVCs"))
+    try_join_all(reads).await.map(drop)
 }
 
 /// The desired size of each volume in bytes; `None` if storage is ephemeral.

@@ -10,7 +10,7 @@ use kube::{Api, Client, ResourceExt};
 use muster_api::Reason;
 
 use crate::k8s::diagnose::{Obstacle, event, pod};
-use crate::k8s::error::{error_message, named};
+use crate::k8s::error::error_message;
 
 /// The age by which a pod should have its volume and its sandbox.
 pub(crate) const SET_UP: SignedDuration = SignedDuration::from_secs(4);
@@ -22,16 +22,9 @@ pub(crate) const EVENTS_TIMEOUT: Duration = Duration::from_secs(3);
 pub(crate) const MOST: u32 = 100;
 
 /// Finds the obstacle that keeps a Job from creating a pod, or its newest pod from running.
-pub(crate) async fn of_job(
-    client: &Client,
-    namespace: &str,
-    job: &Job,
-    newest: Option<&Pod>,
-    now: Timestamp,
-) -> Option<Obstacle> {
-    let events = Events::new(client, namespace, named(job));
+pub(crate) async fn of_job(events: &Events, job: &Job, newest: Option<&Pod>, now: Timestamp) -> Option<Obstacle> {
     match newest {
-        Some(pod) => of_pod(&events, pod, None, now).await,
+        Some(pod) => of_pod(events, pod, None, now).await,
         None if is_new(job, now) => None,
         None => event::no_pod_of_job(&events.of(job.uid()).await),
     }
