@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{
-    Capabilities, ContainerPort, EnvVar, EnvVarSource, HTTPGetAction, ObjectFieldSelector, PodSecurityContext, Probe,
-    SeccompProfile, SecurityContext, VolumeMount,
+    Capabilities, ContainerPort, EmptyDirVolumeSource, EnvVar, EnvVarSource, HTTPGetAction, KeyToPath,
+    ObjectFieldSelector, PodAffinityTerm, PodSecurityContext, Probe, SeccompProfile, SecurityContext, Volume,
+    VolumeMount, WeightedPodAffinityTerm,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use crate::k8s::platform::Users;
@@ -87,6 +89,51 @@ pub(crate) fn mount(name: &str, path: &str, read_only: Option<bool>) -> VolumeMo
     }
 }
 
+pub(crate) fn empty_dir(name: &str, size_limit: Option<String>) -> Volume {
+    Volume {
+        name: name.into(),
+        empty_dir: Some(EmptyDirVolumeSource {
+            size_limit: size_limit.map(Quantity),
+            medium: None,
+        }),
+        ..Volume::default()
+    }
+}
+
+/// A key of a Secret or a ConfigMap, and its path in a volume.
+pub(crate) fn file(key: &str, path: &str) -> KeyToPath {
+    KeyToPath {
+        key: key.into(),
+        path: path.into(),
+        mode: None,
+    }
+}
+
+/// Selects the objects that have all of these labels.
+pub(crate) fn matching(labels: BTreeMap<String, String>) -> LabelSelector {
+    LabelSelector {
+        match_labels: Some(labels),
+        ..LabelSelector::default()
+    }
+}
+
+/// The strongest preference for or against the nodes that share the label `topology_key` with the nodes of these `pods`.
+pub(crate) fn preference(topology_key: &str, pods: LabelSelector) -> WeightedPodAffinityTerm {
+    WeightedPodAffinityTerm {
+        weight: 100,
+        pod_affinity_term: PodAffinityTerm {
+            topology_key: topology_key.into(),
+            label_selector: Some(pods),
+            ..PodAffinityTerm::default()
+        },
+    }
+}
+
+/// The value of an optional list, which is left out if it is empty.
+pub(crate) fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
+    (!list.is_empty()).then_some(list)
+}
+
 /// An environment variable with a literal value.
 pub(crate) fn value(name: &str, value: &str) -> EnvVar {
     EnvVar {
@@ -98,8 +145,13 @@ pub(crate) fn value(name: &str, value: &str) -> EnvVar {
 
 /// An environment variable that the downward API sets from a field of the pod.
 pub(crate) fn field(name: &str, path: &str) -> EnvVar {
+    downward(name, field_selector(path))
+}
+
+/// The same for any selector of a field.
+pub(crate) fn downward(name: &str, selector: ObjectFieldSelector) -> EnvVar {
     let source = EnvVarSource {
-        field_ref: Some(field_selector(path)),
+        field_ref: Some(selector),
         ..EnvVarSource::default()
     };
     EnvVar {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
 use k8s_openapi::api::core::v1::{ContainerPort, ExecAction, PodSpec, Probe, Toleration};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::{Resource, ResourceExt};
 use muster_api::crd::backup::continuous::archiver_name;
@@ -14,7 +14,7 @@ use muster_api::protocol::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_SCHEDULE
 
 use crate::backup::job::build::{JobSettings, Work, labels, metadata};
 use crate::backup::job::resources::Load;
-use crate::k8s::container::{port, probe};
+use crate::k8s::container::{matching, port, probe};
 
 /// The name of [`ARCHIVER_PORT`], by which Prometheus finds it.
 pub(crate) const PORT_NAME: &str = "archiver";
@@ -65,15 +65,12 @@ pub(crate) fn build(
             name: Some(archiver_name(&name)),
             namespace: schedule.namespace(),
             owner_references: schedule.controller_owner_ref(&()).map(|owner| vec![owner]),
-            ..metadata(Some(&spec.job_settings()), own_labels)
+            ..metadata(&spec.job_settings(), own_labels)
         },
         spec: Some(DeploymentSpec {
             replicas: Some(1),
             revision_history_limit: Some(0),
-            selector: LabelSelector {
-                match_labels: Some(selector(schedule)),
-                ..LabelSelector::default()
-            },
+            selector: matching(selector(schedule)),
             strategy: Some(strategy()),
             template,
             ..DeploymentSpec::default()

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use k8s_openapi::DeepMerge as _;
 use k8s_openapi::api::batch::v1::{Job, JobSpec};
 use k8s_openapi::api::core::v1::{
-    Container, EmptyDirVolumeSource, EnvVar, KeyToPath, PersistentVolumeClaimVolumeSource, PodSpec, PodTemplateSpec,
-    ResourceRequirements, SecretVolumeSource, SecurityContext, Volume, VolumeMount,
+    Container, EnvVar, KeyToPath, PersistentVolumeClaimVolumeSource, PodSpec, PodTemplateSpec, ResourceRequirements,
+    SecretVolumeSource, SecurityContext, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use muster_api::crd::backup::store::{BackupRetention, BackupStore};
@@ -17,7 +17,7 @@ use muster_api::protocol::names::{BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, Cer
 use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
 use super::colocation;
 use super::resources::{Load, ResourceBounds};
-use crate::k8s::container::{confined, field, json_logs, mount, unprivileged, value};
+use crate::k8s::container::{confined, empty_dir, field, file, json_logs, mount, some, unprivileged, value};
 use crate::k8s::platform::Users;
 use crate::pki::key;
 
@@ -132,7 +132,7 @@ impl JobSettings<'_> {
     }
 
     pub(super) fn job(&self, name: &str, owner: OwnerReference, settings: &BackupJob, spec: JobSpec) -> Job {
-        let own = metadata(Some(settings), labels(&self.access.names, None));
+        let own = metadata(settings, labels(&self.access.names, None));
         Job {
             metadata: ObjectMeta {
                 name: Some(name.to_owned()),
@@ -156,7 +156,10 @@ impl JobSettings<'_> {
         if self.access.tls && work.task != RESOLVE {
             let name = self.access.names.server_name(OWN_NAMESPACE);
             arguments.extend(["--certificates", CERTIFICATES_DIR, "--server-name", &name].map(str::to_owned));
-            volumes.push(certificate(&self.access.names));
+            // The agents' client certificate and the CA bundle.
+            let secret = self.access.names.certificate(Certificate::Agent);
+            let files = [key::CERTIFICATE, key::KEY, key::TRUSTED].map(|name| file(name, name));
+            volumes.push(secret_volume("certificates", secret, Some(files.into())));
             mounts.push(mount("certificates", CERTIFICATES_DIR, Some(true)));
         }
         let added = work.settings.env.iter().map(|added| value(&added.name, &added.value));
@@ -222,10 +225,6 @@ fn additions(settings: BackupJob) -> PodSpec {
     }
 }
 
-fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
-    Some(list).filter(|list| !list.is_empty())
-}
-
 /// A run of `muster-backup`.
 pub(crate) struct Work<'a> {
     pub(crate) task: &'static str,
@@ -263,22 +262,11 @@ impl Work<'_> {
             mounts.push(mount("store", STORE_DIR, None));
         }
         if let Some(secret) = &self.store.secret_name {
-            volumes.push(Volume {
-                name: "settings".into(),
-                secret: Some(SecretVolumeSource {
-                    secret_name: Some(secret.clone()),
-                    ..SecretVolumeSource::default()
-                }),
-                ..Volume::default()
-            });
+            volumes.push(secret_volume("settings", secret.clone(), None));
             mounts.push(mount("settings", SETTINGS_DIR, Some(true)));
         }
         if matches!(self.load, Load::Verify | Load::Replay) {
-            volumes.push(Volume {
-                name: "trial".into(),
-                empty_dir: Some(EmptyDirVolumeSource::default()),
-                ..Volume::default()
-            });
+            volumes.push(empty_dir("trial", None));
             mounts.push(mount("trial", TRIAL_DIR, None));
         }
         (volumes, mounts)
@@ -304,8 +292,8 @@ impl Work<'_> {
 }
 
 /// The labels and annotations of the spec, and Muster's `own` labels, which take precedence.
-pub(crate) fn metadata(settings: Option<&BackupJob>, own: BTreeMap<String, String>) -> ObjectMeta {
-    let mut added = settings.and_then(|job| job.metadata.clone()).unwrap_or_default();
+pub(crate) fn metadata(settings: &BackupJob, own: BTreeMap<String, String>) -> ObjectMeta {
+    let mut added = settings.metadata.clone().unwrap_or_default();
     added.labels.extend(own);
     ObjectMeta {
         labels: Some(added.labels),
@@ -328,7 +316,7 @@ fn pod_metadata(names: &Names, work: &Work<'_>) -> ObjectMeta {
         (BACKUP_OF.to_owned(), names.cluster().to_owned()),
         ("app.kubernetes.io/name".to_owned(), "muster-backup".to_owned()),
     ]);
-    let mut metadata = metadata(Some(&work.settings), own);
+    let mut metadata = metadata(&work.settings, own);
     let labels = metadata.labels.get_or_insert_default();
     // The CRD rejects this label too. With it, the cluster's Services would route clients to this pod.
     labels.remove(CLUSTER_LABEL);
@@ -340,18 +328,13 @@ fn pod_metadata(names: &Names, work: &Work<'_>) -> ObjectMeta {
     metadata
 }
 
-/// The volume with the agents' client certificate and the CA bundle.
-fn certificate(names: &Names) -> Volume {
-    let file = |name: &str| KeyToPath {
-        key: name.to_owned(),
-        path: name.to_owned(),
-        mode: None,
-    };
+/// The volume with these `items` of a Secret, or with all of them.
+fn secret_volume(name: &str, secret: String, items: Option<Vec<KeyToPath>>) -> Volume {
     Volume {
-        name: "certificates".into(),
+        name: name.into(),
         secret: Some(SecretVolumeSource {
-            secret_name: Some(names.certificate(Certificate::Agent)),
-            items: Some([key::CERTIFICATE, key::KEY, key::TRUSTED].map(file).into()),
+            secret_name: Some(secret),
+            items,
             ..SecretVolumeSource::default()
         }),
         ..Volume::default()

@@ -17,7 +17,7 @@ const FAILED: i32 = 1;
 pub(crate) fn build(schedule: &EtcdBackupSchedule, setting: &JobSettings<'_>) -> CronJob {
     let (name, spec) = (schedule.name_any(), &schedule.spec);
     let backup = spec.backup(&setting.access.inherited);
-    let shared = metadata(Some(&backup.job_settings()), labels(&setting.access.names, Some(&name)));
+    let shared = metadata(&backup.job_settings(), labels(&setting.access.names, Some(&name)));
     let template = serde_json::json!(backup).to_string();
     let mut of_jobs = shared.clone();
     let annotations = of_jobs.annotations.get_or_insert_default();

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ObjectMeta};
 use muster_api::crd::tls::IssuerRef;
@@ -14,13 +13,7 @@ use crate::pki::{Data, Request, Subject};
 
 /// Builds the Secret of a CA or a certificate.
 pub(crate) fn secret(metadata: ObjectMeta, data: &Data) -> Secret {
-    let entry = |(key, text): (String, String)| (key, ByteString(text.into_bytes()));
-    Secret {
-        metadata,
-        data: Some(data.clone().into_iter().map(entry).collect()),
-        type_: Some("kubernetes.io/tls".into()),
-        ..Secret::default()
-    }
+    super::secret(metadata, Some("kubernetes.io/tls"), data.clone())
 }
 
 /// cert-manager's `Certificate` resource.

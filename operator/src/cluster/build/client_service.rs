@@ -8,6 +8,7 @@ use muster_api::protocol::names::CLIENT_PORT;
 
 use super::metadata_with;
 use crate::cluster::desired::DesiredCluster;
+use crate::k8s::container::some;
 
 /// The protocol of all ports of both Services. Istio would route HTTP by the Host header, but agents address pods by IP,
 /// and a port can switch between plain text and TLS. Two Services must not give one port of a pod different protocols.
@@ -32,8 +33,7 @@ pub(super) fn build(cluster: &DesiredCluster) -> Service {
             ports: Some(ports),
             type_: spec.kind.map(|kind| kind.name().to_owned()),
             load_balancer_class: spec.load_balancer_class.clone(),
-            load_balancer_source_ranges: (!spec.load_balancer_source_ranges.is_empty())
-                .then(|| spec.load_balancer_source_ranges.clone()),
+            load_balancer_source_ranges: some(spec.load_balancer_source_ranges.clone()),
             external_traffic_policy: spec.external_traffic_policy.map(|policy| policy.name().to_owned()),
             internal_traffic_policy: spec.internal_traffic_policy.map(|policy| policy.name().to_owned()),
             ..families(spec)
@@ -56,7 +56,7 @@ pub(super) fn port(name: &str, number: u16) -> ServicePort {
 pub(super) fn families(settings: &ServiceSettings) -> ServiceSpec {
     let families = settings.ip_families.iter().map(|family| family.name().to_owned());
     ServiceSpec {
-        ip_families: Some(families.collect()).filter(|families: &Vec<String>| !families.is_empty()),
+        ip_families: some(families.collect()),
         ip_family_policy: settings.ip_family_policy.map(|policy| policy.name().to_owned()),
         ..ServiceSpec::default()
     }

@@ -1,18 +1,19 @@
 //! Builds a cluster's Kubernetes objects from its [`DesiredCluster`], in one module per object. [`prepared`] turns a
 //! plan into the writes to make.
 
-use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{Service, ServiceAccount};
+use k8s_openapi::ByteString;
+use k8s_openapi::api::core::v1::{Secret, Service, ServiceAccount};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use muster_api::crd::template::AddedMetadata;
 
+pub(crate) use self::stateful_set::build as stateful_set;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::plan::pod_template::Template;
-use crate::cluster::plan::size::SizePlan;
 use crate::cluster::spec::ValidSpec;
+use crate::k8s::container::matching;
 
 mod agent_role;
 pub(crate) mod birth_record;
@@ -66,11 +67,6 @@ pub(crate) fn template(cluster: &DesiredCluster, agent_image: &str) -> Template 
     }
 }
 
-/// Builds the StatefulSet for a size plan and a pod template.
-pub(crate) fn stateful_set(cluster: &DesiredCluster, plan: &SizePlan, template: Template) -> StatefulSet {
-    stateful_set::build(cluster, plan, template)
-}
-
 /// The metadata of one of the cluster's objects: its name, namespace, labels, owner reference, and what it inherits.
 pub(crate) fn metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
     cluster.inherited.recorded_in(own_metadata(cluster, name))
@@ -117,8 +113,20 @@ fn pvc_metadata(cluster: &ValidSpec, name: &str) -> ObjectMeta {
 }
 
 fn selector(cluster: &DesiredCluster) -> LabelSelector {
-    LabelSelector {
-        match_labels: Some(cluster.selector()),
-        ..LabelSelector::default()
+    matching(cluster.selector())
+}
+
+/// A Secret of this type with these keys and values. Without a type, the API server makes it `Opaque`.
+pub(crate) fn secret<K, V>(metadata: ObjectMeta, type_: Option<&str>, data: impl IntoIterator<Item = (K, V)>) -> Secret
+where
+    K: Into<String>,
+    V: Into<Vec<u8>>,
+{
+    let entry = |(key, value): (K, V)| (key.into(), ByteString(value.into()));
+    Secret {
+        metadata,
+        data: Some(data.into_iter().map(entry).collect()),
+        type_: type_.map(str::to_owned),
+        ..Secret::default()
     }
 }

@@ -14,6 +14,7 @@ use muster_api::protocol::names::{
 
 use super::{metadata, selector};
 use crate::cluster::desired::DesiredCluster;
+use crate::k8s::container::{matching, some};
 
 /// The ports of etcd and the agent. Declaring one of them in a user's container does not open it.
 const OWN: [u16; 8] = [
@@ -33,10 +34,10 @@ pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
     if network.policy == PolicyMode::Disabled {
         return None;
     }
-    let members = NetworkPolicyPeer {
-        pod_selector: Some(selector(cluster)),
-        ..NetworkPolicyPeer::default()
-    };
+    let members = pods(selector(cluster));
+    // The pods of the cluster's backup and restore Jobs.
+    let label = (BACKUP_OF.to_owned(), cluster.spec.names.cluster().to_owned());
+    let backups = pods(matching([label].into()));
     let for_clients: Vec<u16> = [CLIENT_PORT].into_iter().chain(cluster.spec.pods.http_port).collect();
     let mut ingress = vec![
         // All ports, because a service mesh carries the members' traffic on a port of its own.
@@ -46,7 +47,7 @@ pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
         },
         rule(&network.clients_from, ports(&for_clients)),
         rule(&network.metrics_from, ports(&[METRICS_PORT, AGENT_PORT])),
-        rule(&[backups(cluster)], ports(&[CLIENT_PORT, SNAPSHOT_PORT])),
+        rule(&[backups], ports(&[CLIENT_PORT, SNAPSHOT_PORT])),
     ];
     if cluster.migrating {
         // The old members of a migration may run anywhere.
@@ -74,14 +75,9 @@ pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
     })
 }
 
-/// Selects the pods of the cluster's backup and restore Jobs.
-fn backups(cluster: &DesiredCluster) -> NetworkPolicyPeer {
-    let label = (BACKUP_OF.to_owned(), cluster.spec.names.cluster().to_owned());
+fn pods(selector: LabelSelector) -> NetworkPolicyPeer {
     NetworkPolicyPeer {
-        pod_selector: Some(LabelSelector {
-            match_labels: Some([label].into()),
-            ..LabelSelector::default()
-        }),
+        pod_selector: Some(selector),
         ..NetworkPolicyPeer::default()
     }
 }
@@ -89,7 +85,7 @@ fn backups(cluster: &DesiredCluster) -> NetworkPolicyPeer {
 /// An ingress rule for these sources, or for all sources if `from` is empty.
 fn rule(from: &[NetworkPolicyPeer], ports: Vec<NetworkPolicyPort>) -> NetworkPolicyIngressRule {
     NetworkPolicyIngressRule {
-        from: (!from.is_empty()).then(|| from.to_vec()),
+        from: some(from.to_vec()),
         ports: Some(ports),
     }
 }

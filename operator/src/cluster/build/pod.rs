@@ -15,7 +15,7 @@ use muster_api::protocol::names::{
 };
 
 use crate::cluster::desired::DesiredCluster;
-use crate::k8s::container::{confined, field, json_logs, mount, port, probe, quantities, unprivileged, value};
+use crate::k8s::container::{confined, field, json_logs, mount, port, probe, quantities, some, unprivileged, value};
 use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, HTTP_PORT, OPTIONAL, POD_ANNOTATIONS, SERVER_NAME, TRUST};
 
 mod environment;
@@ -112,10 +112,6 @@ fn additions(settings: PodSettings) -> PodSpec {
         containers: settings.containers,
         ..PodSpec::default()
     }
-}
-
-fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
-    (!list.is_empty()).then_some(list)
 }
 
 fn agent(cluster: &DesiredCluster, image: &str) -> Container {

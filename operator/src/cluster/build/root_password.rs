@@ -1,6 +1,5 @@
 //! The Secret with the password of etcd's root user.
 
-use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use muster_api::crd::users::SecretEntry;
 use rand::distr::{Alphanumeric, SampleString};
@@ -58,13 +57,6 @@ pub(crate) fn random() -> String {
 /// Builds the Secret with a random password, which users may replace.
 pub(crate) fn build(cluster: &ValidSpec) -> Secret {
     let data = [(USER, "root".to_owned()), (KEY, random())];
-    Secret {
-        metadata: data_metadata(cluster, &cluster.names.root_password()),
-        data: Some(
-            data.map(|(key, text)| (key.to_owned(), ByteString(text.into_bytes())))
-                .into(),
-        ),
-        type_: Some("kubernetes.io/basic-auth".into()),
-        ..Secret::default()
-    }
+    let metadata = data_metadata(cluster, &cluster.names.root_password());
+    super::secret(metadata, Some("kubernetes.io/basic-auth"), data)
 }

@@ -55,7 +55,8 @@ pub(super) fn same_strategy(live: &StatefulSet, wanted: &StatefulSet) -> bool {
     strategy(live) == strategy(wanted)
 }
 
-pub(super) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Template) -> StatefulSet {
+/// Builds the StatefulSet for a size plan and a pod template.
+pub(crate) fn build(cluster: &DesiredCluster, plan: &SizePlan, template: Template) -> StatefulSet {
     let mut metadata = metadata(&cluster.spec, cluster.spec.names.stateful_set());
     if cluster.spec.owner.is_some() {
         let annotations = annotations(cluster, plan, &template);

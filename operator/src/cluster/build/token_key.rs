@@ -1,6 +1,5 @@
 //! The Secret with the key that signs etcd's login tokens, and its place in the pods.
 
-use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Secret;
 use muster_api::Names;
@@ -17,11 +16,7 @@ const LENGTH: usize = 64;
 /// Builds the Secret with a random key.
 pub(crate) fn build(cluster: &ValidSpec) -> Secret {
     let key = Alphanumeric.sample_string(&mut rand::rng(), LENGTH);
-    Secret {
-        metadata: data_metadata(cluster, &cluster.names.token_key()),
-        data: Some([(KEY.to_owned(), ByteString(key.into_bytes()))].into()),
-        ..Secret::default()
-    }
+    super::secret(data_metadata(cluster, &cluster.names.token_key()), None, [(KEY, key)])
 }
 
 /// Whether the pod template has the key. One that is kept from format 2 does not.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
 use muster_api::crd::inherited::{INHERITED, InheritedMetadata};
@@ -34,20 +33,15 @@ pub(crate) fn build(cluster: &ValidSpec, user: &CheckedUser, additions: &UserSec
         annotations: additions.annotations.keys().cloned().collect(),
     };
     let data = entries.into_iter();
-    let data = data.map(|(entry, value)| (record.key(entry).to_owned(), ByteString(value)));
+    let data = data.map(|(entry, value)| (record.key(entry).to_owned(), value));
     let address = format!(
         "{}:{CLIENT_PORT}",
         cluster
             .names
             .server_name(cluster.namespace.as_deref().unwrap_or_default())
     );
-    let data = std::iter::once((entry::SERVICE_ADDRESS.to_owned(), ByteString(address.into()))).chain(data);
-    let mut secret = Secret {
-        metadata: data_metadata(cluster, &user.secret),
-        data: Some(data.collect()),
-        type_: Some("Opaque".into()),
-        ..Secret::default()
-    };
+    let data = std::iter::once((entry::SERVICE_ADDRESS.to_owned(), address.into_bytes())).chain(data);
+    let mut secret = super::secret(data_metadata(cluster, &user.secret), Some("Opaque"), data);
     secret.labels_mut().extend(additions.labels.clone());
     let annotations = secret.annotations_mut();
     annotations.extend(additions.annotations.clone());

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, TryStreamExt, stream};
-use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
 use muster_api::Names;
@@ -15,7 +14,7 @@ use serde_json::json;
 
 use super::CONCURRENCY;
 use crate::cluster::apply::Target;
-use crate::cluster::build::{data_metadata, user_secret};
+use crate::cluster::build::{self, data_metadata, user_secret};
 use crate::cluster::spec::ValidSpec;
 use crate::k8s::error::ReconcileError;
 use crate::k8s::ownership;
@@ -76,11 +75,7 @@ impl Target<'_> {
         }
         let written = json!(ledger.written).to_string().into_bytes();
         let data = [(SECRET_KEY, ledger.list.to_bytes()), (WRITTEN, written)];
-        let wanted = Secret {
-            metadata: data_metadata(spec, &secret_name(&spec.names)),
-            data: Some(data.map(|(key, bytes)| (key.to_owned(), ByteString(bytes))).into()),
-            ..Secret::default()
-        };
+        let wanted = build::secret(data_metadata(spec, &secret_name(&spec.names)), None, data);
         self.put_secret(ledger.found.as_ref(), wanted).await
     }
 

@@ -1,14 +1,13 @@
 //! Adds the preferences for different zones and nodes to the user's scheduling rules.
 
-use k8s_openapi::api::core::v1::{
-    Affinity, PodAffinityTerm, PodSpec, TopologySpreadConstraint, WeightedPodAffinityTerm,
-};
+use k8s_openapi::api::core::v1::{Affinity, PodAffinityTerm, PodSpec, TopologySpreadConstraint};
 use kube::core::{Selector, SelectorExt as _};
 use muster_api::crd::template::Spread;
 use muster_api::crd::zones;
 
 use crate::cluster::build::selector;
 use crate::cluster::desired::DesiredCluster;
+use crate::k8s::container::preference;
 
 const HOSTNAME: &str = "kubernetes.io/hostname";
 
@@ -44,14 +43,8 @@ fn over_zones(cluster: &DesiredCluster, affinity: &mut Affinity) {
     }
     let apart = affinity.pod_anti_affinity.get_or_insert_default();
     let preferred = &mut apart.preferred_during_scheduling_ignored_during_execution;
-    preferred.get_or_insert_default().push(WeightedPodAffinityTerm {
-        weight: 100,
-        pod_affinity_term: PodAffinityTerm {
-            topology_key: zones::LABEL.into(),
-            label_selector: Some(selector(cluster)),
-            ..PodAffinityTerm::default()
-        },
-    });
+    let same_zone = preference(zones::LABEL, selector(cluster));
+    preferred.get_or_insert_default().push(same_zone);
 }
 
 /// Whether one of the user's terms puts the cluster's own pods into the same zone, or into different zones.

@@ -1,53 +1,40 @@
 //! The pod's volumes, other than its PVC.
 
 use k8s_openapi::api::core::v1::{
-    ConfigMapProjection, DownwardAPIProjection, DownwardAPIVolumeFile, EmptyDirVolumeSource, KeyToPath,
-    ProjectedVolumeSource, SecretProjection, ServiceAccountTokenProjection, Volume, VolumeProjection,
+    ConfigMapProjection, DownwardAPIProjection, DownwardAPIVolumeFile, KeyToPath, ProjectedVolumeSource,
+    SecretProjection, ServiceAccountTokenProjection, Volume, VolumeProjection,
 };
-use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use muster_api::protocol::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME, TOKEN_KEY};
 
 use crate::cluster::build::{root_password, token_key};
 use crate::cluster::desired::DesiredCluster;
-use crate::k8s::container::field_selector;
+use crate::k8s::container::{empty_dir, field_selector, file};
 use crate::pki::key;
 
 pub(super) fn volumes(cluster: &DesiredCluster) -> Vec<Volume> {
-    let mut volumes = vec![
-        Volume {
-            name: "run".into(),
-            empty_dir: Some(EmptyDirVolumeSource::default()),
-            ..Volume::default()
-        },
-        Volume {
-            name: "token".into(),
-            projected: Some(credentials()),
-            ..Volume::default()
-        },
-    ];
+    let mut volumes = vec![empty_dir("run", None), projected("token", credentials())];
     if let Some(ephemeral) = &cluster.spec.pods.ephemeral {
-        let source = EmptyDirVolumeSource {
-            size_limit: ephemeral.size_limit.clone().map(Quantity),
-            ..Default::default()
-        };
-        volumes.push(Volume {
-            name: CLAIM_TEMPLATE.into(),
-            empty_dir: Some(source),
-            ..Volume::default()
-        });
+        volumes.push(empty_dir(CLAIM_TEMPLATE, ephemeral.size_limit.clone()));
     }
     if cluster.trust.is_some() {
-        volumes.push(Volume {
-            name: TLS_VOLUME.into(),
-            projected: Some(certificates(cluster)),
-            ..Volume::default()
-        });
+        volumes.push(projected(TLS_VOLUME, certificates(cluster)));
     }
     volumes
 }
 
+fn projected(name: &str, sources: Vec<VolumeProjection>) -> Volume {
+    Volume {
+        name: name.into(),
+        projected: Some(ProjectedVolumeSource {
+            sources: Some(sources),
+            default_mode: None,
+        }),
+        ..Volume::default()
+    }
+}
+
 /// The pod's certificates, token key and root password, in one projected volume, which the kubelet updates atomically.
-fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
+fn certificates(cluster: &DesiredCluster) -> Vec<VolumeProjection> {
     let names = &cluster.spec.names;
     let mounted = Certificate::MOUNTED.map(|certificate| {
         let in_folder = |name: &str| file(name, &format!("{}/{name}", certificate.folder()));
@@ -67,10 +54,7 @@ fn certificates(cluster: &DesiredCluster) -> ProjectedVolumeSource {
         let files = vec![file(&password.key, ROOT_PASSWORD)];
         sources.push(secret(password.name, files, Some(true)));
     }
-    ProjectedVolumeSource {
-        sources: Some(sources),
-        default_mode: None,
-    }
+    sources
 }
 
 fn secret(name: String, files: Vec<KeyToPath>, optional: Option<bool>) -> VolumeProjection {
@@ -81,16 +65,8 @@ fn secret(name: String, files: Vec<KeyToPath>, optional: Option<bool>) -> Volume
     }
 }
 
-fn file(key: &str, path: &str) -> KeyToPath {
-    KeyToPath {
-        key: key.into(),
-        path: path.into(),
-        mode: None,
-    }
-}
-
 /// The service account credentials that Kubernetes would otherwise mount into every container.
-fn credentials() -> ProjectedVolumeSource {
+fn credentials() -> Vec<VolumeProjection> {
     let token = VolumeProjection {
         service_account_token: Some(ServiceAccountTokenProjection {
             path: "token".into(),
@@ -117,8 +93,5 @@ fn credentials() -> ProjectedVolumeSource {
         }),
         ..VolumeProjection::default()
     };
-    ProjectedVolumeSource {
-        sources: Some(vec![token, authority, namespace]),
-        default_mode: None,
-    }
+    vec![token, authority, namespace]
 }
