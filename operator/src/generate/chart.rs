@@ -13,18 +13,16 @@ const ALERTS: &str = "Generated from deploy/monitoring/alerts.yaml. The spec of 
 /// The generated files, by their paths in the chart. `alerts` is the text of the Prometheus rules file.
 pub(super) fn files(alerts: &str) -> anyhow::Result<Vec<(&'static str, String)>> {
     let groups: Vec<&str> = alerts.lines().skip_while(|line| line.starts_with('#')).collect();
-    let operator_rules = yaml(&rights::of_clusters())?;
-    let cluster_rules = yaml(&rights::everywhere())?;
-    let lease_rules = yaml(&rights::of_lease())?;
+    let rules = |comment, rules| yaml(&rules).map(|text| manifest(comment, vec![text]));
     Ok(vec![
         ("files/crds.yaml", crd::text()?),
         ("files/policies.yaml", manifest(POLICIES, policy::unbound_objects()?)),
         (
             "files/operator-rules.yaml",
-            manifest(OPERATOR_RULES, vec![operator_rules]),
+            rules(OPERATOR_RULES, rights::of_clusters())?,
         ),
-        ("files/cluster-rules.yaml", manifest(CLUSTER_RULES, vec![cluster_rules])),
-        ("files/lease-rules.yaml", manifest(LEASE_RULES, vec![lease_rules])),
+        ("files/cluster-rules.yaml", rules(CLUSTER_RULES, rights::everywhere())?),
+        ("files/lease-rules.yaml", rules(LEASE_RULES, rights::of_lease())?),
         ("files/alerts.yaml", manifest(ALERTS, vec![groups.join("\n")])),
     ])
 }

@@ -24,11 +24,8 @@ mod reasons;
 mod rights;
 mod typed;
 
-/// A generated file.
-struct File {
-    path: PathBuf,
-    text: String,
-}
+/// The path and the text of a generated file.
+type File = (PathBuf, String);
 
 /// Writes, prints or checks the generated files.
 ///
@@ -70,9 +67,9 @@ pub fn print_certificates(wanted: &NewCertificates) -> anyhow::Result<()> {
 /// A file differs from what would be written, or cannot be read.
 pub fn check(dir: &Path, docs: &Path) -> anyhow::Result<()> {
     let mut stale: Vec<PathBuf> = Vec::new();
-    for file in files(dir, docs)? {
-        if fs::read_to_string(&file.path).ok().as_deref() != Some(&file.text) {
-            stale.push(file.path);
+    for (path, text) in files(dir, docs)? {
+        if fs::read_to_string(&path).ok() != Some(text) {
+            stale.push(path);
         }
     }
     if !stale.is_empty() {
@@ -86,7 +83,7 @@ pub fn check(dir: &Path, docs: &Path) -> anyhow::Result<()> {
 }
 
 fn write(dir: &Path, docs: &Path) -> anyhow::Result<()> {
-    for File { path, text } in files(dir, docs)? {
+    for (path, text) in files(dir, docs)? {
         let parent = path.parent().unwrap_or(dir);
         fs::create_dir_all(parent).with_context(|| format!("cannot create {}", parent.display()))?;
         fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
@@ -95,10 +92,7 @@ fn write(dir: &Path, docs: &Path) -> anyhow::Result<()> {
 }
 
 fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
-    let manifest = |path: &str, text| File {
-        path: dir.join(path),
-        text,
-    };
+    let manifest = |path: &str, text| (dir.join(path), text);
     let alerts = monitoring::alerts(dir)?;
     let mut files = vec![
         manifest("crd.yaml", crd::text()?),
@@ -112,10 +106,7 @@ fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
         manifest("no-operator-tls.yaml", no_operator::with_tls()?),
         manifest("monitoring/pod-monitors.yaml", monitoring::pod_monitors()?),
         manifest("monitoring/prometheus-rule.yaml", monitoring::prometheus_rule(&alerts)?),
-        File {
-            path: docs.join("reference/api.md"),
-            text: api_reference::text(),
-        },
+        (docs.join("reference/api.md"), api_reference::text()),
         page(
             docs,
             "reference/conditions-and-reasons.md",
@@ -141,7 +132,7 @@ fn page(docs: &Path, page: &str, name: &str, part: &str) -> anyhow::Result<File>
         )
     })?;
     let text = with_part(&page, name, part).with_context(|| format!("in {}", path.display()))?;
-    Ok(File { path, text })
+    Ok((path, text))
 }
 
 fn with_part(page: &str, name: &str, part: &str) -> anyhow::Result<String> {

@@ -8,12 +8,11 @@ use k8s_openapi::api::admissionregistration::v1::{
     MatchCondition, MatchResources, NamedRuleWithOperations, ValidatingAdmissionPolicy,
     ValidatingAdmissionPolicyBinding, ValidatingAdmissionPolicyBindingSpec, ValidatingAdmissionPolicySpec, Validation,
 };
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::protocol::names::{BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL, GROUP};
 use muster_api::protocol::rollback::order::ROLLBACK;
 
-use super::operator::{NAME, everywhere};
+use super::operator::{self, NAME};
 use super::{crd, manifest, yaml};
 
 mod agents;
@@ -48,7 +47,7 @@ pub(super) fn text() -> anyhow::Result<String> {
 /// The policies, and after them the RBAC objects that are safe only with them.
 pub(super) fn objects() -> anyhow::Result<Vec<String>> {
     let mut objects = unbound_objects()?;
-    objects.push(yaml(&owners::binding())?);
+    objects.push(yaml(&operator::cluster_role_binding(owners::ROLE))?);
     Ok(objects)
 }
 
@@ -303,10 +302,7 @@ fn policy(
 ) -> ValidatingAdmissionPolicy {
     let account = format!("request.userInfo.username.matches('^system:serviceaccount:[^:]+:{NAME}$')");
     ValidatingAdmissionPolicy {
-        metadata: ObjectMeta {
-            name: Some(format!("{NAME}-{part}")),
-            ..everywhere()
-        },
+        metadata: operator::metadata(&format!("{NAME}-{part}"), None),
         spec: Some(ValidatingAdmissionPolicySpec {
             failure_policy: Some("Fail".into()),
             match_constraints: Some(MatchResources {

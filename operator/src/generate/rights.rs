@@ -7,6 +7,10 @@ use muster_api::protocol::names::GROUP;
 use crate::k8s::rbac;
 use crate::runtime::lease;
 
+/// The verbs for a kind that the operator watches and writes.
+const MANAGE: &[&str] = &["get", "list", "watch", "create", "patch"];
+const MANAGE_AND_DELETE: &[&str] = &["get", "list", "watch", "create", "patch", "delete"];
+
 /// The rights in the namespaces of EtcdClusters.
 pub(super) fn of_clusters() -> Vec<PolicyRule> {
     let mut rules = of_backups();
@@ -15,13 +19,9 @@ pub(super) fn of_clusters() -> Vec<PolicyRule> {
         rule(GROUP, &["etcdclusters/status"], &["patch"]),
         // An owner that blocks deletion needs this where that is enforced, as on OpenShift.
         rule(GROUP, &["etcdclusters/finalizers"], &["update"]),
-        rule("apps", &["statefulsets"], &["get", "list", "watch", "create", "patch"]),
+        rule("apps", &["statefulsets"], MANAGE),
         rule("apps", &["controllerrevisions"], &["get"]),
-        rule(
-            "",
-            &["services", "serviceaccounts"],
-            &["get", "list", "watch", "create", "patch"],
-        ),
+        rule("", &["services", "serviceaccounts"], MANAGE),
         // The operator itself updates none: agents replace their birth record.
         rule(
             "",
@@ -32,29 +32,13 @@ pub(super) fn of_clusters() -> Vec<PolicyRule> {
         rule("", &["secrets"], &["get", "create", "patch"]),
         // With spec.tls.mode: CertManager. The answer to a patch says how far cert-manager is.
         rule("cert-manager.io", &["certificates"], &["get", "create", "patch"]),
-        rule(
-            "policy",
-            &["poddisruptionbudgets"],
-            &["get", "list", "watch", "create", "patch"],
-        ),
+        rule("policy", &["poddisruptionbudgets"], MANAGE),
         // It deletes the one of a cluster whose spec wants none any more.
-        rule(
-            "networking.k8s.io",
-            &["networkpolicies"],
-            &["get", "list", "watch", "create", "patch", "delete"],
-        ),
-        rule(
-            "rbac.authorization.k8s.io",
-            &["roles", "rolebindings"],
-            &["get", "list", "watch", "create", "patch"],
-        ),
+        rule("networking.k8s.io", &["networkpolicies"], MANAGE_AND_DELETE),
+        rule("rbac.authorization.k8s.io", &["roles", "rolebindings"], MANAGE),
         rule("", &["pods"], &["get", "list", "watch"]),
         rule("", &["pods/eviction"], &["create"]),
-        rule(
-            "",
-            &["persistentvolumeclaims"],
-            &["get", "list", "watch", "create", "patch", "delete"],
-        ),
+        rule("", &["persistentvolumeclaims"], MANAGE_AND_DELETE),
         // The agents' alone.
         rule("discovery.k8s.io", &["endpointslices"], &["get", "list", "watch"]),
         rule("events.k8s.io", &["events"], &["create"]),
@@ -75,11 +59,7 @@ pub(super) fn everywhere() -> Vec<PolicyRule> {
 fn of_backups() -> Vec<PolicyRule> {
     vec![
         // Those of a schedule's Jobs are the operator's; it deletes them with their snapshots.
-        rule(
-            GROUP,
-            &["etcdbackups"],
-            &["get", "list", "watch", "create", "patch", "delete"],
-        ),
+        rule(GROUP, &["etcdbackups"], MANAGE_AND_DELETE),
         rule(GROUP, &["etcdbackupschedules"], &["get", "list", "watch"]),
         rule(GROUP, &["etcdbackups/status", "etcdbackupschedules/status"], &["patch"]),
         rule(
@@ -88,12 +68,8 @@ fn of_backups() -> Vec<PolicyRule> {
             &["update"],
         ),
         // It deletes the one of a restore when the cluster is formed.
-        rule(
-            "batch",
-            &["jobs"],
-            &["get", "list", "watch", "create", "patch", "delete"],
-        ),
-        rule("batch", &["cronjobs"], &["get", "list", "watch", "create", "patch"]),
+        rule("batch", &["jobs"], MANAGE_AND_DELETE),
+        rule("batch", &["cronjobs"], MANAGE),
         // The archivers of continuous backups. Their pods are watched instead of them.
         rule("apps", &["deployments"], &["get", "create", "patch", "delete"]),
         // The default resources of a Job are fitted to them.

@@ -5,15 +5,13 @@
 //! deletion. The ClusterRole is in the same manifest as that policy, so that no installation has one without the other.
 
 use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicy;
-use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::api::rbac::v1::ClusterRole;
 
 use super::{of, policy, validation};
-use crate::generate::operator::{USUAL, everywhere};
+use crate::generate::operator::{described, metadata};
 use crate::generate::rights;
-use crate::k8s::rbac::role_ref;
 
-const ROLE: &str = "muster-operator-owners";
+pub(super) const ROLE: &str = "muster-operator-owners";
 
 /// The resources whose owners the operator changes, and which it never deletes.
 const RESOURCES: [(&str, &[&str]); 6] = [
@@ -43,28 +41,9 @@ pub(super) fn role() -> ClusterRole {
     );
     let rules = RESOURCES.map(|(group, resources)| rights::rule(group, resources, &["delete"]));
     ClusterRole {
-        metadata: ObjectMeta {
-            annotations: Some([("kubernetes.io/description".to_owned(), description)].into()),
-            ..metadata()
-        },
+        metadata: described(metadata(ROLE, None), &description),
         rules: Some(rules.into()),
         ..ClusterRole::default()
-    }
-}
-
-/// Binds the ClusterRole to the operator in its usual namespace.
-pub(super) fn binding() -> ClusterRoleBinding {
-    ClusterRoleBinding {
-        metadata: metadata(),
-        role_ref: role_ref("ClusterRole", ROLE),
-        subjects: Some(vec![USUAL.subject()]),
-    }
-}
-
-fn metadata() -> ObjectMeta {
-    ObjectMeta {
-        name: Some(ROLE.into()),
-        ..everywhere()
     }
 }
 
