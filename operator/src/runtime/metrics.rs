@@ -1,6 +1,7 @@
 //! The operator's Prometheus metrics.
 
 use std::collections::BTreeMap;
+use std::hash::Hash;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use muster_api::Reason;
@@ -17,28 +18,28 @@ use crate::k8s::conditions::ConditionKey;
 #[derive(Debug)]
 pub(crate) struct Metrics {
     registry: Registry,
-    reconciliations: Family<ResultLabel, Counter>,
+    reconciliations: Family<Labels<1>, Counter>,
     duration: Histogram,
     queue: Gauge,
     last_success: Gauge,
-    steps: Family<StepLabel, Counter>,
+    steps: Family<Labels<1>, Counter>,
     evictions: Counter,
     leading: Gauge,
-    backups: Family<ResultLabel, Counter>,
-    orders: Family<ResultLabel, Counter>,
+    backups: Family<Labels<1>, Counter>,
+    orders: Family<Labels<1>, Counter>,
     clusters: ClusterGauges,
 }
 
 /// The gauges that show the [`ClusterNumbers`].
 #[derive(Debug)]
 struct ClusterGauges {
-    conditions: Family<ConditionLabels, Gauge>,
+    conditions: Family<Labels<3>, Gauge>,
     /// Healthy clusters have no series, and so take no memory.
-    problems: Family<ProblemLabels, Gauge>,
+    problems: Family<(ClusterLabels, Labels<2>), Gauge>,
     certificates: Family<ClusterLabels, Gauge>,
     ca_rotations: Family<ClusterLabels, Gauge>,
     last_backups: Family<ClusterLabels, Gauge>,
-    healing: Family<HealingLabels, Gauge>,
+    healing: Family<(ClusterLabels, Labels<1>), Gauge>,
     terminating: Family<ClusterLabels, Gauge>,
     unwatched: Gauge,
 }
@@ -64,12 +65,8 @@ pub(crate) struct ClusterNumbers {
     pub(crate) unwatched: i64,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct ConditionLabels {
-    condition: &'static str,
-    status: &'static str,
-    reason: &'static str,
-}
+/// The names and values of labels whose values come from fixed lists.
+type Labels<const N: usize> = [(&'static str, &'static str); N];
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct ClusterLabels {
@@ -77,29 +74,15 @@ struct ClusterLabels {
     cluster: String,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct ProblemLabels {
-    namespace: String,
-    cluster: String,
-    condition: &'static str,
-    reason: &'static str,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct HealingLabels {
-    namespace: String,
-    cluster: String,
-    reason: &'static str,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct ResultLabel {
-    result: &'static str,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct StepLabel {
-    step: &'static str,
+impl ClusterLabels {
+    /// The labels of the cluster with this `namespace/name`.
+    fn new(name: &str) -> Self {
+        let (namespace, cluster) = name.split_once('/').unwrap_or_default();
+        Self {
+            namespace: namespace.to_owned(),
+            cluster: cluster.to_owned(),
+        }
+    }
 }
 
 impl Default for Metrics {
@@ -228,13 +211,13 @@ impl Metrics {
             let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
             self.last_success.set(i64::try_from(now.as_secs()).unwrap_or(i64::MAX));
         }
-        self.reconciliations.get_or_create(&ResultLabel { result }).inc();
+        self.reconciliations.get_or_create(&[("result", result)]).inc();
         self.duration.observe(took.as_secs_f64());
     }
 
     /// Counts a change of a cluster's size.
     pub(crate) fn sized(&self, step: Reason) {
-        self.steps.get_or_create(&StepLabel { step: step.name() }).inc();
+        self.steps.get_or_create(&[("step", step.name())]).inc();
     }
 
     pub(crate) fn evicted(&self) {
@@ -243,12 +226,12 @@ impl Metrics {
 
     /// Counts the end of an order to replace a member. `result` is `completed` or `withdrawn`.
     pub(crate) fn order_ended(&self, result: &'static str) {
-        self.orders.get_or_create(&ResultLabel { result }).inc();
+        self.orders.get_or_create(&[("result", result)]).inc();
     }
 
     /// Counts a finished backup. `result` is `ok` or `failed`.
     pub(crate) fn backed_up(&self, result: &'static str) {
-        self.backups.get_or_create(&ResultLabel { result }).inc();
+        self.backups.get_or_create(&[("result", result)]).inc();
     }
 
     /// Records whether this operator holds the Lease.
@@ -259,41 +242,27 @@ impl Metrics {
     /// Encodes the metrics in the OpenMetrics text format.
     pub(crate) fn text(&self, numbers: ClusterNumbers) -> String {
         let gauges = &self.clusters;
-        fill(&gauges.certificates, numbers.certificates);
-        fill(&gauges.ca_rotations, numbers.ca_rotations);
-        fill(&gauges.last_backups, numbers.backups);
-        fill(&gauges.terminating, numbers.terminating);
+        let of_cluster = |(name, value): (String, i64)| (ClusterLabels::new(&name), value);
+        fill(&gauges.certificates, numbers.certificates, of_cluster);
+        fill(&gauges.ca_rotations, numbers.ca_rotations, of_cluster);
+        fill(&gauges.last_backups, numbers.backups, of_cluster);
+        fill(&gauges.terminating, numbers.terminating, of_cluster);
         gauges.unwatched.set(numbers.unwatched);
-        gauges.healing.clear();
-        for (name, reason) in numbers.healing {
-            let (namespace, cluster) = name.split_once('/').unwrap_or_default();
-            let labels = HealingLabels {
-                namespace: namespace.to_owned(),
-                cluster: cluster.to_owned(),
-                reason,
-            };
-            gauges.healing.get_or_create(&labels).set(1);
-        }
-        gauges.problems.clear();
-        for (name, problem) in numbers.problems {
-            let (namespace, cluster) = name.split_once('/').unwrap_or_default();
-            let labels = ProblemLabels {
-                namespace: namespace.to_owned(),
-                cluster: cluster.to_owned(),
-                condition: problem.condition,
-                reason: problem.reason,
-            };
-            gauges.problems.get_or_create(&labels).set(1);
-        }
-        gauges.conditions.clear();
-        for (told, clusters) in numbers.conditions {
-            let labels = ConditionLabels {
-                condition: told.condition,
-                status: told.status,
-                reason: told.reason,
-            };
-            gauges.conditions.get_or_create(&labels).set(clusters);
-        }
+        fill(&gauges.healing, numbers.healing, |(name, reason)| {
+            ((ClusterLabels::new(&name), [("reason", reason)]), 1)
+        });
+        fill(&gauges.problems, numbers.problems, |(name, problem)| {
+            let labels = [("condition", problem.condition), ("reason", problem.reason)];
+            ((ClusterLabels::new(&name), labels), 1)
+        });
+        fill(&gauges.conditions, numbers.conditions, |(told, clusters)| {
+            let labels = [
+                ("condition", told.condition),
+                ("status", told.status),
+                ("reason", told.reason),
+            ];
+            (labels, clusters)
+        });
         let mut text = String::new();
         // Writing to a String does not fail.
         let _ = encode(&mut text, &self.registry);
@@ -301,16 +270,14 @@ impl Metrics {
     }
 }
 
-/// Replaces all series of the gauge with these clusters' values.
-fn fill(times: &Family<ClusterLabels, Gauge>, found: Vec<(String, i64)>) {
-    times.clear();
-    for (name, time) in found {
-        let (namespace, cluster) = name.split_once('/').unwrap_or_default();
-        let labels = ClusterLabels {
-            namespace: namespace.to_owned(),
-            cluster: cluster.to_owned(),
-        };
-        times.get_or_create(&labels).set(time);
+/// Replaces all series of the gauge. `series` gives the labels and the value for each item that was `found`.
+fn fill<T, L>(gauge: &Family<L, Gauge>, found: impl IntoIterator<Item = T>, series: impl Fn(T) -> (L, i64))
+where
+    L: Clone + Eq + Hash,
+{
+    gauge.clear();
+    for (labels, value) in found.into_iter().map(series) {
+        gauge.get_or_create(&labels).set(value);
     }
 }
 
