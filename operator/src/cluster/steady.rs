@@ -114,7 +114,7 @@ fn follows_spec(
     {
         return false;
     }
-    let Some(applied) = unchanged(observed, &desired, &plan, dependents) else {
+    let Some(applied) = Applied::unchanged(prepare(&desired, observed, &plan, Some(dependents))) else {
         return false;
     };
     let health = HealthInput::new(&desired, observed, &published, &plan, Some(applied.set()));
@@ -146,13 +146,4 @@ fn changes_nothing(plan: &Plan) -> bool {
 fn knows_pvcs(observed: &ObservedCluster, desired: &DesiredCluster) -> bool {
     let known = |seat| observed.pvcs.iter().any(|pvc| pvc.seat == seat);
     desired.spec.pvc.is_none() || observed.pods.iter().all(|pod| !pod.ready || known(pod.seat))
-}
-
-fn unchanged(
-    observed: &ObservedCluster,
-    desired: &DesiredCluster,
-    plan: &Plan,
-    dependents: DependentVersions,
-) -> Option<Applied> {
-    Applied::unchanged(prepare(desired, observed, plan, Some(dependents)))
 }

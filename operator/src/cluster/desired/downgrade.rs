@@ -7,7 +7,6 @@
 //! An incomplete upgrade is rolled back without the first steps, because etcd upgrades its storage only once the last
 //! member runs the new version.
 
-use k8s_openapi::api::apps::v1::StatefulSet;
 use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, Role, SeatPhase, SeatStatus};
 use muster_api::values::version::{MinorVersion, Version, VersionError};
 
@@ -49,12 +48,8 @@ impl MinorVersions {
         let voters = || observed.pods.iter().filter(votes);
         // A status entry may describe a pod's predecessor, so a report of the old version is trusted only for an
         // outdated pod.
-        let current: Option<&StatefulSet> = observed.set.as_ref();
-        let outdated = |pod: &&PodView| {
-            current
-                .and_then(revision)
-                .is_some_and(|it| pod.revision.as_deref() != Some(it))
-        };
+        let current = observed.set.as_ref().and_then(revision);
+        let outdated = |pod: &&PodView| current.is_some() && pod.revision.as_deref() != current;
         let stored = |entry: Option<&SeatStatus>| entry?.storage_version.as_ref()?.parse().ok();
         let members = (0..seats).filter(|seat| may_be_member(published, &format!("{cluster}-{seat}")));
         let stored: Option<Vec<MinorVersion>> = members.map(entry).map(stored).collect();

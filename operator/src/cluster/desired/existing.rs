@@ -103,7 +103,7 @@ impl ExistingData {
         };
         flags::check(target, &spec.pods.options, self.version.options_for(spec.version))?;
         self.version.check_readable()?;
-        self.reached.check(spec.transport).map_err(Invalid::Transport)?;
+        self.reached.check(spec.transport)?;
 
         let may_downgrade = self.under_way.hold(Operation::Downgrade).is_none();
         let mut versions = self.version.plan(spec.version, may_downgrade);

@@ -22,8 +22,7 @@ use muster_api::protocol::workload::{self, PEER_LISTENER};
 use crate::cluster::observe::birth_record::parsed;
 use crate::cluster::observe::stateful_set::{last_applied_template, revision};
 use crate::cluster::observe::{ObservedCluster, PodView};
-use crate::cluster::spec::ValidSpec;
-use crate::cluster::spec::invalid::{Invalid, TransportSkip};
+use crate::cluster::spec::{Invalid, ValidSpec};
 use crate::k8s::template;
 use crate::pki::CertificateState;
 
@@ -100,7 +99,7 @@ impl MemberTransport {
     ///
     /// # Errors
     /// `wanted` skips a step, or the pods to recreate need certificates that the spec does not ask for.
-    pub(crate) fn check(self, wanted: Transport) -> Result<(), TransportSkip> {
+    pub(crate) fn check(self, wanted: Transport) -> Result<(), Invalid> {
         let (from, possible) = match self {
             Self::NoData(_) | Self::Unknown => return Ok(()),
             Self::ByPods(from) => (from, true),
@@ -109,7 +108,7 @@ impl MemberTransport {
         if possible && from.on_the_way_to(wanted).is_some() {
             Ok(())
         } else {
-            Err(TransportSkip { from })
+            Err(Invalid::Transport(from))
         }
     }
 

@@ -1,7 +1,5 @@
 //! The reasons for which a spec is rejected. The messages are shown to the user in the status.
 
-use std::fmt;
-
 use muster_api::crd::healing::HealingError;
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::crd::tls::TlsError;
@@ -141,9 +139,10 @@ pub(crate) enum Invalid {
     /// A value of `spec.tls` is invalid.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// The spec skips a step of the switch to or from TLS.
-    #[error("{0}")]
-    Transport(TransportSkip),
+    /// The spec asks for two steps of a TLS switch at once, or turns TLS off while there is no pod template to switch from.
+    /// Holds the present transport.
+    #[error("{}", skipped_step(*.0))]
+    Transport(Transport),
     /// The spec omits `tls`, and the transport of the existing members is unknown.
     #[error(
         "existing volumes hold cluster data, but no StatefulSet or birth record shows whether the members use TLS, and \
@@ -162,26 +161,17 @@ pub(crate) enum Invalid {
     Unstored,
 }
 
-/// The spec asks for two steps of a TLS switch at once, or turns TLS off while there is no pod template to switch from.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct TransportSkip {
-    /// The present transport.
-    pub(crate) from: Transport,
-}
-
-impl fmt::Display for TransportSkip {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self.from {
-            Transport::Plain => {
-                "members and clients use plain text: set spec.tls.plaintextClients to Accepted first, and remove it when all clients use TLS"
-            }
-            Transport::Both => {
-                "members may still use TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled \
+fn skipped_step(from: Transport) -> &'static str {
+    match from {
+        Transport::Plain => {
+            "members and clients use plain text: set spec.tls.plaintextClients to Accepted first, and remove it when all clients use TLS"
+        }
+        Transport::Both => {
+            "members may still use TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled \
                  once the cluster is running"
-            }
-            Transport::Tls => {
-                "members and clients use TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled when all clients use plain text"
-            }
-        })
+        }
+        Transport::Tls => {
+            "members and clients use TLS: set spec.tls.plaintextClients to Accepted first, and mode to Disabled when all clients use plain text"
+        }
     }
 }

@@ -8,7 +8,7 @@ use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use muster_api::crd::network::Network;
 
-use super::Invalid;
+use super::{Invalid, dns_name};
 
 /// Rejects peers that the API server would reject in a NetworkPolicy.
 ///
@@ -102,10 +102,7 @@ fn key(key: &str) -> Result<(), String> {
     let (domain, name) = key
         .split_once('/')
         .map_or((None, key), |(domain, name)| (Some(domain), name));
-    let is_domain = |domain: &str| {
-        let plain = |part: &str| is_name(part) && !part.contains(|c: char| c == '_' || c.is_ascii_uppercase());
-        domain.len() <= 253 && domain.split('.').all(plain)
-    };
+    let is_domain = |domain: &str| domain.len() <= 253 && domain.split('.').all(dns_name::is_label);
     if is_name(name) && domain.is_none_or(is_domain) {
         return Ok(());
     }

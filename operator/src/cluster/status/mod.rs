@@ -63,39 +63,23 @@ pub(crate) struct Blocker {
 impl ReconcileOutcome<'_> {
     /// The spec is invalid.
     pub(crate) fn invalid(invalid: &Invalid) -> Self {
-        Self::Stalled(Blocker {
-            phase: Phase::Invalid,
-            reason: Reason::InvalidSpec,
-            message: invalid.to_string(),
-        })
+        Self::Stalled(Blocker::new(Phase::Invalid, Reason::InvalidSpec, invalid))
     }
 
     /// The API server rejected an object.
     pub(crate) fn refused(error: &ReconcileError) -> Self {
-        Self::Stalled(Blocker {
-            phase: Phase::Refused,
-            reason: Reason::RefusedByKubernetes,
-            message: error.to_string(),
-        })
+        Self::Stalled(Blocker::new(Phase::Refused, Reason::RefusedByKubernetes, error))
     }
 
     /// Certificates from the user or cert-manager are missing or unusable.
     pub(crate) fn uncertified(error: &ReconcileError) -> Self {
-        Self::Stalled(Blocker {
-            phase: Phase::Blocked,
-            reason: Reason::CertificateUnusable,
-            message: error.to_string(),
-        })
+        Self::Stalled(Blocker::new(Phase::Blocked, Reason::CertificateUnusable, error))
     }
 
     /// An existing object is in the way. The cluster waits if the object is about to be deleted, and is stalled
     /// otherwise.
     pub(crate) fn blocked(blocked: &Blocked) -> Self {
-        let blocker = |phase| Blocker {
-            phase,
-            reason: blocked.reason(),
-            message: blocked.to_string(),
-        };
+        let blocker = |phase| Blocker::new(phase, blocked.reason(), blocked);
         match blocked {
             Blocked::Foreign { .. } | Blocked::Unfit { .. } => Self::Stalled(blocker(Phase::Blocked)),
             Blocked::Predecessor { .. } => Self::Waiting(blocker(Phase::Waiting)),
@@ -123,11 +107,7 @@ impl ReconcileOutcome<'_> {
 /// Renders the status of an EtcdCluster that this release cannot decode: the cause, and the last known values.
 pub(crate) fn render_unreadable(unreadable: &Unreadable, now: &Time) -> EtcdClusterStatus {
     let cluster = &unreadable.cluster;
-    let blocker = Blocker {
-        phase: Phase::Invalid,
-        reason: Reason::UnreadableObject,
-        message: unreadable.to_string(),
-    };
+    let blocker = Blocker::new(Phase::Invalid, Reason::UnreadableObject, unreadable);
     EtcdClusterStatus {
         observed_generation: cluster.metadata.generation,
         phase: Some(blocker.phase.name().to_owned()),
@@ -195,17 +175,13 @@ pub(crate) fn render(observed: &ObservedCluster, outcome: &ReconcileOutcome<'_>,
             (blocker.phase, Some(blocker.reason), findings, target, kept(cluster))
         }
     };
-    let volume_size = match outcome {
-        ReconcileOutcome::Applied(_, input) | ReconcileOutcome::Paused(input) => {
-            input.small_volumes.as_ref().map(|small| small.size.clone())
-        }
-        ReconcileOutcome::Waiting(_) | ReconcileOutcome::Stalled(_) => published.volume_size,
-    };
     findings.extend(paused(cluster).into_iter().chain(deleted_pvcs(observed)));
     let mut bootstrapped = published.bootstrapped;
+    let mut volume_size = published.volume_size;
     if let ReconcileOutcome::Applied(_, input) | ReconcileOutcome::Paused(input) = outcome {
         findings.extend(warnings(observed, input, now.0));
         bootstrapped = published.cluster_id.is_some() && !input.cluster.migrating;
+        volume_size = input.small_volumes.as_ref().map(|small| small.size.clone());
     }
     let selector = format_v1::selector(&Names::new(cluster.name_any()), observed.legacy_selector);
     EtcdClusterStatus {
@@ -340,6 +316,11 @@ fn conditions(cluster: &EtcdCluster, findings: Vec<Finding>, kept: Vec<Condition
 }
 
 impl Blocker {
+    fn new(phase: Phase, reason: Reason, error: &impl std::error::Error) -> Self {
+        let message = error.to_string();
+        Self { phase, reason, message }
+    }
+
     fn findings(&self, stalled: bool) -> Vec<Finding> {
         let message = self.sentence();
         let mut findings = vec![

@@ -146,7 +146,7 @@ fn settled(change: impl FnOnce(&mut EtcdCluster)) -> CachedCluster {
             let published = observed.published();
 
             let plan = plan(&observed, &published, &valid, Timestamp::now()).unwrap();
-            let applied = unchanged(&observed, &valid, &plan, seen.dependents).unwrap();
+            let applied = Applied::unchanged(prepare(&valid, &observed, &plan, Some(seen.dependents))).unwrap();
             let health = HealthInput::new(&valid, &observed, &published, &plan, Some(applied.set()));
             render(&observed, &ReconcileOutcome::Applied(&applied, health), &now)
         }
