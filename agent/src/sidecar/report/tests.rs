@@ -87,7 +87,11 @@ fn the_reasons_of_the_core_are_those_that_the_table_has_for_seats() {
 #[test]
 fn the_reasons_of_the_agents_events_are_those_that_the_table_has_for_them() {
     let folder = tempfile::tempdir().unwrap();
-    for file in ["src/kubernetes/events/log.rs", "src/upgrade_check/event.rs"] {
+    for file in [
+        "src/kubernetes/events/log.rs",
+        "src/sidecar/report/warnings.rs",
+        "src/upgrade_check/event.rs",
+    ] {
         let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
         std::fs::copy(&source, folder.path().join(source.file_name().unwrap())).unwrap();
     }
