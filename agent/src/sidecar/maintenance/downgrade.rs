@@ -50,7 +50,7 @@ struct DowngradeFacts {
 
 /// The task's input: the request that is due, if this is the leader's agent.
 pub(super) fn due(ctx: &Context, view: &MemberView<'_>) -> Option<DowngradeStep> {
-    let list = view.observed.local_list.as_ref()?;
+    let list = view.observed.local_list.as_ref().filter(|_| view.leads)?;
     let Some(Workload::Wants(wanted)) = view.observed.hint else {
         return None;
     };
@@ -65,7 +65,7 @@ pub(super) fn due(ctx: &Context, view: &MemberView<'_>) -> Option<DowngradeStep>
     };
     // Without an operator, an administrator may have enabled the downgrade, so it is not cancelled.
     let owned = ctx.workload.cluster().borrow().is_some();
-    next(facts).filter(|step| view.leads && (owned || *step != DowngradeStep::Cancel))
+    next(facts).filter(|step| owned || *step != DowngradeStep::Cancel)
 }
 
 fn next(facts: DowngradeFacts) -> Option<DowngradeStep> {

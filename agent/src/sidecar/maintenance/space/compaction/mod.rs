@@ -65,6 +65,7 @@ pub(super) struct CompactionReport {
 #[derive(Debug)]
 pub(super) struct Compaction {
     ctx: Arc<Context>,
+    has_default_compaction: bool,
     outcome: watch::Receiver<CompactionReport>,
     task: Task<Option<Sample>>,
 }
@@ -75,6 +76,7 @@ impl Compaction {
         Self {
             task: Task::spawn(|samples| work(ctx.clone(), samples, sender)),
             ctx: ctx.clone(),
+            has_default_compaction: has_default_compaction(&ctx.options),
             outcome,
         }
     }
@@ -84,7 +86,7 @@ impl Compaction {
     /// The agent does not compact during a migration, because the old cluster may keep its history on purpose, or while
     /// `CORRUPT` is raised, because etcd refuses.
     pub(super) fn update(&self, view: &MemberView<'_>, no_room: bool) {
-        let is_on = (self.ctx.workload.settings().early_compaction).is_on(has_default_compaction(&self.ctx.options));
+        let is_on = (self.ctx.workload.settings().early_compaction).is_on(self.has_default_compaction);
         let migrates = view.migrates() || !self.ctx.etcd.elsewhere().is_empty();
         self.task.set(view.observed.local.fresh(view.now).map(|status| Sample {
             identity: status.identity,
