@@ -76,7 +76,7 @@ const HINTS: [(&str, &str); 21] = [
     ("407 Proxy", "put the user and password into the proxy's URL"),
 ];
 const UNKNOWN_CA: &str = "the CA is unknown: put the CA certificate of the store or the proxy, or its self-signed certificate, into the Secret as ca.crt, or into the directory of --settings";
-const ALGORITHM: &str = "the server uses an unsupported algorithm, such as P-521, ECDSA with SHA-512, or SHA-1: give it and its CAs RSA, P-256 or P-384 keys, and sign with SHA-256";
+const ALGORITHM: &str = "the server uses an unsupported algorithm, such as P-521, ECDSA with SHA-512, or SHA-1: for it and its CAs, use {supported}";
 const REGION: &str = "set AWS_REGION to the bucket's region";
 /// S3's error code for data that does not match its checksum.
 const DAMAGED: &str = "BadDigest";
@@ -98,6 +98,7 @@ pub(crate) fn refusal(what: &str) -> impl Fn(object_store::Error) -> BackupError
             (Reason::StoreSilent, ..) => "check the store's address, the proxy settings and network connectivity",
             _ => "check the credentials, their permissions and the bucket name",
         };
+        let hint = hint.replace("{supported}", muster_http::algorithms::SUPPORTED);
         let mut refusal = BackupError::new(reason, format!("{what}: {message} ({hint})"));
         refusal.rejected = is_rejected(&error);
         refusal

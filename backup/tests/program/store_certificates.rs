@@ -157,5 +157,8 @@ async fn a_store_with_a_p521_key_is_told_so() {
         }
     };
     let said = refusal(port, &pair.ca).await;
-    assert!(said.contains("unsupported algorithm"), "{said}");
+    assert!(
+        said.contains("unsupported algorithm") && said.contains("use RSA with"),
+        "{said}"
+    );
 }
