@@ -5,7 +5,7 @@ pub(super) fn is_label(name: &str) -> bool {
     name.len() <= 63 && is_part(name)
 }
 
-/// The rule for the name of a Secret. Kubernetes does not limit the length of its parts.
+/// The rule for the name of a Secret, and for the prefix of a label's key. Kubernetes does not limit the length of its parts.
 pub(super) fn is_subdomain(name: &str) -> bool {
     name.len() <= 253 && name.split('.').all(is_part)
 }

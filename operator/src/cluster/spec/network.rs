@@ -102,8 +102,7 @@ fn key(key: &str) -> Result<(), String> {
     let (domain, name) = key
         .split_once('/')
         .map_or((None, key), |(domain, name)| (Some(domain), name));
-    let is_domain = |domain: &str| domain.len() <= 253 && domain.split('.').all(dns_name::is_label);
-    if is_name(name) && domain.is_none_or(is_domain) {
+    if is_name(name) && domain.is_none_or(dns_name::is_subdomain) {
         return Ok(());
     }
     Err(format!(
@@ -207,6 +206,7 @@ mod tests {
             range("2001:db8::/64", &[]),
             expression("NotIn", &["a", ""]),
             expression("DoesNotExist", &[]),
+            label(json!({ "matchLabels": { format!("{}.example/app", "a".repeat(64)): "a" } })),
             json!({ "namespaceSelector": { "matchLabels": { "kubernetes.io/metadata.name": "apps" } }, "podSelector": {} }),
         ] {
             assert_eq!(problem(&source), None, "{source}");
