@@ -13,7 +13,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use super::{manifest, rights, yaml};
 use crate::cli::{AGENT_IMAGE, BACKUP_IMAGE, OPERATOR_IMAGE};
-use crate::k8s::container::{self, confined, matching, port, quantities, unprivileged, value};
+use crate::k8s::container::{self, confined, port, quantities, unprivileged, value};
+use crate::k8s::fields::matching;
 use crate::k8s::platform::Users;
 use crate::k8s::rbac::role_ref;
 

@@ -4,11 +4,9 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{
     Capabilities, ContainerPort, EmptyDirVolumeSource, EnvVar, EnvVarSource, HTTPGetAction, KeyToPath,
-    ObjectFieldSelector, PodAffinityTerm, PodSecurityContext, Probe, SeccompProfile, SecurityContext, Volume,
-    VolumeMount, WeightedPodAffinityTerm,
+    ObjectFieldSelector, PodSecurityContext, Probe, SeccompProfile, SecurityContext, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use crate::k8s::platform::Users;
@@ -107,31 +105,6 @@ pub(crate) fn file(key: &str, path: &str) -> KeyToPath {
         path: path.into(),
         mode: None,
     }
-}
-
-/// Selects the objects that have all of these labels.
-pub(crate) fn matching(labels: BTreeMap<String, String>) -> LabelSelector {
-    LabelSelector {
-        match_labels: Some(labels),
-        ..LabelSelector::default()
-    }
-}
-
-/// The strongest preference for or against the nodes that share the label `topology_key` with the nodes of these `pods`.
-pub(crate) fn preference(topology_key: &str, pods: LabelSelector) -> WeightedPodAffinityTerm {
-    WeightedPodAffinityTerm {
-        weight: 100,
-        pod_affinity_term: PodAffinityTerm {
-            topology_key: topology_key.into(),
-            label_selector: Some(pods),
-            ..PodAffinityTerm::default()
-        },
-    }
-}
-
-/// The value of an optional list, which is left out if it is empty.
-pub(crate) fn some<T>(list: Vec<T>) -> Option<Vec<T>> {
-    (!list.is_empty()).then_some(list)
 }
 
 /// An environment variable with a literal value.

@@ -2,7 +2,7 @@
 //!
 //! - Reading: `watch`, `watch_health`, `read`, `response_limits`, `lenient`, `decode`, `platform`.
 //! - Writing: `patch`, `managed_fields`, `ownership`, `events`, `rbac`.
-//! - Pod templates: `container`, `template`, `template_digest`.
+//! - Building objects: `fields`, `container`, `template`, `template_digest`.
 //! - Reporting: `conditions`, `diagnose`, `error`.
 
 pub(crate) mod conditions;
@@ -11,6 +11,7 @@ pub(crate) mod decode;
 pub(crate) mod diagnose;
 pub(crate) mod error;
 pub(crate) mod events;
+pub(crate) mod fields;
 pub(crate) mod lenient;
 pub(crate) mod managed_fields;
 pub(crate) mod ownership;

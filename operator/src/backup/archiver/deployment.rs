@@ -14,7 +14,8 @@ use muster_api::protocol::names::{ARCHIVER_LABEL, ARCHIVER_PORT, BACKUP_SCHEDULE
 
 use crate::backup::job::build::{JobSettings, Work, labels, metadata};
 use crate::backup::job::resources::Load;
-use crate::k8s::container::{matching, port, probe};
+use crate::k8s::container::{port, probe};
+use crate::k8s::fields::matching;
 
 /// The name of [`ARCHIVER_PORT`], by which Prometheus finds it.
 pub(crate) const PORT_NAME: &str = "archiver";

@@ -17,7 +17,8 @@ use muster_api::protocol::names::{BACKUP_OF, BACKUP_SCHEDULE, CLUSTER_LABEL, Cer
 use super::access::{Access, NAMESPACE_VARIABLE, OWN_NAMESPACE};
 use super::colocation;
 use super::resources::{Load, ResourceBounds};
-use crate::k8s::container::{confined, empty_dir, field, file, json_logs, mount, some, unprivileged, value};
+use crate::k8s::container::{confined, empty_dir, field, file, json_logs, mount, unprivileged, value};
+use crate::k8s::fields::some;
 use crate::k8s::platform::Users;
 use crate::pki::key;
 

@@ -6,7 +6,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use muster_api::digest;
 use muster_api::protocol::names::STORE_CLAIM;
 
-use crate::k8s::container::{matching, preference};
+use crate::k8s::fields::{matching, preference};
 
 /// Labels a pod that mounts `claim`, and makes it prefer a node with another such pod. A required affinity would block
 /// pods with a `ReadWriteMany` volume, which could run elsewhere.

@@ -8,7 +8,7 @@ use muster_api::protocol::names::CLIENT_PORT;
 
 use super::metadata_with;
 use crate::cluster::desired::DesiredCluster;
-use crate::k8s::container::some;
+use crate::k8s::fields::some;
 
 /// The protocol of all ports of both Services. Istio would route HTTP by the Host header, but agents address pods by IP,
 /// and a port can switch between plain text and TLS. Two Services must not give one port of a pod different protocols.

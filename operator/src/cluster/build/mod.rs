@@ -13,7 +13,7 @@ pub(crate) use self::stateful_set::build as stateful_set;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::plan::pod_template::Template;
 use crate::cluster::spec::ValidSpec;
-use crate::k8s::container::matching;
+use crate::k8s::fields::matching;
 
 mod agent_role;
 pub(crate) mod birth_record;

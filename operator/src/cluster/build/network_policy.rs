@@ -14,7 +14,7 @@ use muster_api::protocol::names::{
 
 use super::{metadata, selector};
 use crate::cluster::desired::DesiredCluster;
-use crate::k8s::container::{matching, some};
+use crate::k8s::fields::{matching, some};
 
 /// The ports of etcd and the agent. Declaring one of them in a user's container does not open it.
 const OWN: [u16; 8] = [

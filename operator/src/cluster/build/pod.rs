@@ -15,7 +15,8 @@ use muster_api::protocol::names::{
 };
 
 use crate::cluster::desired::DesiredCluster;
-use crate::k8s::container::{confined, field, json_logs, mount, port, probe, quantities, some, unprivileged, value};
+use crate::k8s::container::{confined, field, json_logs, mount, port, probe, quantities, unprivileged, value};
+use crate::k8s::fields::some;
 use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, HTTP_PORT, OPTIONAL, POD_ANNOTATIONS, SERVER_NAME, TRUST};
 
 mod environment;

@@ -7,7 +7,7 @@ use muster_api::crd::zones;
 
 use crate::cluster::build::selector;
 use crate::cluster::desired::DesiredCluster;
-use crate::k8s::container::preference;
+use crate::k8s::fields::preference;
 
 const HOSTNAME: &str = "kubernetes.io/hostname";
 
