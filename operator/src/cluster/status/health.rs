@@ -235,11 +235,10 @@ impl<'a> HealthInput<'a> {
     }
 
     /// The entries of seats that have a pod and are within the planned replicas. The other entries are stale.
+    /// They come in the order of the pods, because the status has them in the order in which the agents first wrote.
     fn current_seats(&self) -> impl Iterator<Item = &SeatStatus> {
-        self.status.seats.iter().filter(|seat| {
-            let stays = |pod: &PodView| pod.name == seat.name && pod.seat < self.plan.replicas;
-            self.pods.iter().any(stays)
-        })
+        let staying = self.pods.iter().filter(|pod| pod.seat < self.plan.replicas);
+        staying.filter_map(|pod| self.status.seats.iter().find(|seat| seat.name == pod.name))
     }
 
     /// The message of a seat that has found every volume empty. It is ignored while any member runs or the number of

@@ -31,6 +31,7 @@ fn empty_volumes_decide_between_waiting_and_a_recovery() {
             let entry = &mut case.status.seats[*seat];
             (entry.phase, entry.reason) = (SeatPhase::Waiting, Reason::NoMemberAnswers.name().into());
         }
+        case.status.seats.reverse();
         case.assess().finding(QUORUM_LOST).unwrap().message.clone()
     };
     let both = message(&[1, 2]);
