@@ -31,7 +31,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "tls-late-bundle",
         "etcd starts while a Secret has a foreign CA; once the Secret is repaired, it trusts its own CA again",
         late_bundle
-    ),
+    ).alone(),
     scenario!(
         Hard,
         "tls-expired",
@@ -157,7 +157,8 @@ async fn late_bundle(cx: &Ctx) -> Result<()> {
     futures::try_join!(other.apply(1), demo.apply(1))?;
     futures::try_join!(other.converged(1, secs(120)), demo.converged(1, secs(120)))?;
     demo.put_data("before").await?;
-    cx.watch.status_may_be_stale(true);
+    // It would otherwise repair the Secrets, at times before the new pod has mounted them.
+    cx.stop_operator().await?;
     let own = swap_certificates(cx).await?;
     cx.kubectl.run_line("delete pod demo-0").await?;
     until("etcd to start with the foreign CA", secs(120), async || {
@@ -171,6 +172,8 @@ async fn late_bundle(cx: &Ctx) -> Result<()> {
     for (secret, data) in &own {
         set_data(cx, secret, data).await?;
     }
+    cx.start_operator().await?;
+    cx.watch.status_may_be_stale(true);
     demo.converged(1, secs(180)).await?;
     cx.watch.status_may_be_stale(false);
     demo.check_data("before").await
