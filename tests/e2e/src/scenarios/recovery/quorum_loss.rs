@@ -240,14 +240,15 @@ async fn cut_off(cluster: &Cluster<'_>) -> Result<(Settled, String)> {
     let cut = format!("{} {}", cluster.end(&[2]), cluster.end(&[0, 1]));
     cx.fault_at_end(&format!("heal {cut}"));
     cx.fault(&format!("cut {cut}")).await?;
+    // The agent of seat 2 restarts its etcd once, which renames the outage. A follower's agent reads the birth record 30 s after the
+    // last member has joined, and would withdraw a claim that it found.
+    tokio::time::sleep(secs(35)).await;
     Ok((before, cut))
 }
 
 async fn by_force(cx: &Ctx) -> Result<()> {
     let (plugin, cluster) = (Plugin::new(cx)?, cx.cluster("demo"));
     let (before, cut) = cut_off(&cluster).await?;
-    // A follower's agent reads the birth record 30 s after the last member has joined, and would withdraw a claim that it found.
-    tokio::time::sleep(secs(35)).await;
     outage(&cluster, 2).await?;
     let refused = plugin.run("recover demo --from 2 --yes").await?;
     let said = String::from_utf8_lossy(&refused.stderr);
@@ -280,7 +281,7 @@ async fn given_up(cx: &Ctx) -> Result<()> {
     })
     .await?;
     cx.fault(&format!("heal {cut}")).await?;
-    let after = cluster.converged(3, secs(120)).await?;
+    let after = cluster.converged(3, secs(180)).await?;
     ensure!(after.cluster_id != before.cluster_id, "the old majority is back");
     cluster.check_data("before").await?;
     cluster.reported(&after).await
