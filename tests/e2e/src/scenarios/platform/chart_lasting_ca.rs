@@ -76,7 +76,8 @@ async fn own_ca(cx: &Ctx) -> Result<()> {
 
     cx.step("a handover");
     helm.send("upgrade", &["--reuse-values", "--set=handOver=true"]).await?;
-    steps::ready(&cluster, 3).await?;
+    // This waits for a rollout, because the operator's pods mount other Secrets.
+    cluster.ready_once_true(3).await?;
     helm.run("uninstall", &[]).await?;
     steps::ready(&cluster, 3).await?;
     steps::patch(&cluster, &json!({ "paused": true })).await?;
