@@ -206,10 +206,15 @@ mod tests {
             range("2001:db8::/64", &[]),
             expression("NotIn", &["a", ""]),
             expression("DoesNotExist", &[]),
-            label(json!({ "matchLabels": { format!("{}.example/app", "a".repeat(64)): "a" } })),
             json!({ "namespaceSelector": { "matchLabels": { "kubernetes.io/metadata.name": "apps" } }, "podSelector": {} }),
         ] {
             assert_eq!(problem(&source), None, "{source}");
         }
+    }
+
+    #[test]
+    fn the_parts_of_a_prefix_have_no_limit_of_their_own() {
+        assert_eq!(key(&format!("{}.example/app", "a".repeat(64))), Ok(()));
+        assert!(key(&format!("{}/app", "a".repeat(254))).is_err());
     }
 }
