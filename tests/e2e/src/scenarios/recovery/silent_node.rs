@@ -2,15 +2,14 @@
 
 use std::time::Instant;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use serde_json::json;
 
 use crate::ctx::Ctx;
-use crate::kubectl::Kubectl;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::steps::note_outage;
+use crate::scenarios::shared::victim::victim;
 use crate::wait::secs;
-use crate::world::SYSTEM;
 use crate::writer::Writer;
 
 pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
@@ -27,18 +26,7 @@ async fn node_silent(cx: &Ctx) -> Result<()> {
     manifest["spec"]["storage"]["storageClassName"] = json!("movable");
     cx.kubectl.apply(&manifest).await?;
     let before = cluster.converged(3, secs(120)).await?;
-    // The operator would wait five minutes for another node.
-    let others = Kubectl::new(SYSTEM)
-        .run_line("get pods -o jsonpath={.items[*].spec.nodeName}")
-        .await?;
-    let mut places = cluster
-        .pods()
-        .await?
-        .into_values()
-        .filter_map(|pod| pod.seat().zip(pod.node));
-    let (seat, node) = places
-        .find(|(_, node)| !others.contains(node))
-        .context("all members are beside the operator")?;
+    let (seat, node) = victim(&cluster).await?;
     cluster.lead_from(seat).await?;
     let writer = Writer::start(&cluster).await?;
     cx.fault_at_end(&format!("start-node {node}"));

@@ -21,5 +21,6 @@ pub(crate) mod steps;
 pub(crate) mod stranger;
 pub(crate) mod tls;
 pub(crate) mod users;
+pub(crate) mod victim;
 pub(crate) mod volumes;
 pub(crate) mod writers;

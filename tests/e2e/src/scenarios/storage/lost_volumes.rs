@@ -5,6 +5,7 @@ use anyhow::{Context as _, Result, ensure};
 use crate::agent;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Variant, scenario};
+use crate::scenarios::shared::victim::victim;
 use crate::scenarios::shared::volumes::{lose_volume, replaced};
 use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
@@ -90,37 +91,21 @@ async fn node_lost(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     let before = cluster.create(3).await?;
     cluster.put_data("before").await?;
-    let pod = cluster.pod(1).await?;
-    let node = pod.node.context("a pod without a node")?;
+    let (seat, node) = victim(&cluster).await?;
     let writer = Writer::start(&cluster).await?;
     cx.fault_at_end(&format!("start-node {node}"));
     cx.fault(&format!("kill-node {node}")).await?;
     cx.step(format!("kubectl delete node {node}, and what was on it"));
     cx.kubectl.run_line(&format!("delete node {node}")).await?;
-    let seats: Vec<u32> = cluster
-        .pods()
-        .await?
-        .values()
-        .filter(|pod| pod.node.as_ref() == Some(&node))
-        .filter_map(|pod| pod.seat())
-        .collect();
-    ensure!(
-        seats.len() == 1,
-        "seats {seats:?} were on {node}: their loss is the loss of the quorum"
-    );
-    for seat in &seats {
-        cx.kubectl
-            .run_line(&format!(
-                "delete persistentvolumeclaim data-{} --wait=false",
-                cluster.seat(*seat)
-            ))
-            .await?;
-        cx.kubectl
-            .run_line(&format!("delete pod {} --grace-period=0 --force", cluster.seat(*seat)))
-            .await?;
-    }
-    replaced(&cluster, &before, seats[0]).await?;
-    let moved = cluster.pod(seats[0]).await?.node;
+    let pod = cluster.seat(seat);
+    cx.kubectl
+        .run_line(&format!("delete persistentvolumeclaim data-{pod} --wait=false"))
+        .await?;
+    cx.kubectl
+        .run_line(&format!("delete pod {pod} --grace-period=0 --force"))
+        .await?;
+    replaced(&cluster, &before, seat).await?;
+    let moved = cluster.pod(seat).await?.node;
     ensure!(moved.as_ref() != Some(&node), "the seat is still on {node}");
     writer.finish(&cluster).await?;
     Ok(())
