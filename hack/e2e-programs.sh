@@ -7,6 +7,9 @@ set -euo pipefail
 # shellcheck source=hack/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
+# Scenarios of many areas make their keys with it.
+hack/age.sh >/dev/null
+
 programs=$(target/debug/muster-e2e programs "$@")
 for program in $programs; do
 	case $program in

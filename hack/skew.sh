@@ -24,7 +24,7 @@ for commit in "${commits[@]}"; do
 	built=$(hack/earlier-images.sh "$commit")
 	scenarios=(skew-upgrade)
 	if [[ $(git rev-parse "$commit") != "$format_1"* ]]; then
-		hack/helm.sh >/dev/null
+		{ hack/helm.sh && hack/age.sh; } >/dev/null
 		scenarios+=(skew skew-mixed skew-data skew-chart)
 	fi
 	[[ -z ${SCENARIO:-} ]] || IFS=, read -ra scenarios <<<"$SCENARIO"
