@@ -11170,10 +11170,10 @@ spec:
             fieldRef:
               fieldPath: metadata.namespace
         - name: MUSTER_AGENT_IMAGE
-          value: registry.invalid/muster/agent:0.8.0
+          value: registry.invalid/muster/agent:0.9.0
         - name: MUSTER_BACKUP_IMAGE
-          value: registry.invalid/muster/backup:0.8.0
-        image: registry.invalid/muster/operator:0.8.0
+          value: registry.invalid/muster/backup:0.9.0
+        image: registry.invalid/muster/operator:0.9.0
         livenessProbe:
           failureThreshold: 6
           httpGet:

@@ -353,7 +353,7 @@ spec:
           value: gcr.io/etcd-development/etcd:v3.6.18
         - name: MUSTER_TLS_NAME
           value: etcd.$(POD_NAMESPACE).svc
-        image: registry.invalid/muster/agent:0.8.0
+        image: registry.invalid/muster/agent:0.9.0
         lifecycle:
           postStart:
             exec:

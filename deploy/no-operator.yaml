@@ -329,7 +329,7 @@ spec:
           value: etcd
         - name: MUSTER_ETCD_IMAGE
           value: gcr.io/etcd-development/etcd:v3.6.18
-        image: registry.invalid/muster/agent:0.8.0
+        image: registry.invalid/muster/agent:0.9.0
         lifecycle:
           postStart:
             exec:

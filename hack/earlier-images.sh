@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the images of an earlier commit once, and prints the folder with them, its manifests and the file `version`. A commit with
-# the version of this work tree is built as 0.7.1, so that its agents count as outdated but supported. Any other keeps its own.
+# the version of this work tree is built as 0.8.0, so that its agents count as outdated but supported. Any other keeps its own.
 #
 #   hack/earlier-images.sh COMMIT
 set -euo pipefail
@@ -11,7 +11,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 commit=$(git rev-parse --verify --quiet "$1^{commit}") || die "$1 is no commit of this clone; a shallow one needs: git fetch --unshallow"
 version=$(git show "$commit:Cargo.toml" | sed -n 's/^version = "\(.*\)"$/\1/p')
 release=$version
-[[ $release != "$VERSION" ]] || release=0.7.1
+[[ $release != "$VERSION" ]] || release=0.8.0
 built=$ROOT/out/earlier/$commit
 tree=$built.tree
 

@@ -30,7 +30,7 @@ body:
       label: Versions
       description: Muster's release or commit, the version of Kubernetes, and where it runs. The report has etcd's.
       placeholder: |
-        Muster 0.8.0
+        Muster 0.9.0
         Kubernetes 1.35, kind on a laptop
     validations:
       required: true

@@ -390,7 +390,7 @@ pod:
         value: gcr.io/etcd-development/etcd:v3.6.18
       - name: MUSTER_PEER_SERVICE
         value: x-name-x-headless
-      image: registry.invalid/muster/agent:0.8.0
+      image: registry.invalid/muster/agent:0.9.0
       lifecycle:
         postStart:
           exec:
@@ -597,7 +597,7 @@ podWithTLS:
         value: x-name-x-headless
       - name: MUSTER_TLS_NAME
         value: x-name-x.$(POD_NAMESPACE).svc
-      image: registry.invalid/muster/agent:0.8.0
+      image: registry.invalid/muster/agent:0.9.0
       lifecycle:
         postStart:
           exec:
