@@ -238,19 +238,9 @@ mod tests {
         };
         let record = joins.map(|joins| Birth {
             phase: BirthPhase::Formed,
-            no_older_volumes: true,
-            founder: None,
             cluster: Some(ClusterId(1)),
-            abandoned: None,
-            of_here: true,
-            snapshot: None,
-            restore: None,
-            recover: None,
-            predecessors: Vec::new(),
-            begun: false,
             joins: joins.iter().map(ToString::to_string).collect(),
-            adopts: false,
-            rollback: muster_membership::Rollback::default(),
+            ..Birth::default()
         });
         let mut observed = Observed::nothing_yet(me, String::new());
         observed.birth = Reading::saw(Time(0), record);

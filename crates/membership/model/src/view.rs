@@ -330,13 +330,7 @@ impl View {
             of_here: true,
             // Waiting for a snapshot would only delay the bootstrap.
             snapshot: None,
-            recover: None,
-            predecessors: vec![],
-            joins: vec![],
-            begun: false,
-            adopts: false,
-            restore: None,
-            rollback: core::Rollback::default(),
+            ..Birth::default()
         })
     }
 

@@ -136,20 +136,8 @@ pub(super) fn record(value: &str) -> Result<Option<Birth>, String> {
         return Ok(None);
     }
     let mut birth = Birth {
-        phase: BirthPhase::Unclaimed,
-        no_older_volumes: false,
-        founder: None,
-        cluster: None,
-        abandoned: None,
         of_here: true,
-        snapshot: None,
-        recover: None,
-        predecessors: vec![],
-        begun: false,
-        joins: vec![],
-        adopts: false,
-        rollback: Rollback::default(),
-        restore: None,
+        ..Birth::default()
     };
     for word in value.split(", ") {
         match word.split_once(' ').unwrap_or((word, "")) {
@@ -219,23 +207,9 @@ pub(super) fn status(value: &str) -> Result<EtcdStatus, String> {
 fn report(has_data: bool) -> AgentReport {
     AgentReport {
         has_data,
-        cluster: None,
-        service: Service::Stopped,
-        own_token_key: false,
-        snapshot_bytes: 0,
         join_attempts: 1,
-        cut_off: false,
         learner_places: 1,
-        beyond_3_5: false,
-        downgrades: false,
-        foreign_revision: None,
-        uptime_seconds: None,
-        slow_disk: false,
-        stop: Stop::Unplanned,
-        busy: false,
-        unverified: false,
-        outvoted: false,
-        offers_own_data: false,
+        ..AgentReport::default()
     }
 }
 

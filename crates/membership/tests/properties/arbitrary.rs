@@ -144,13 +144,12 @@ impl Choices<'_> {
             predecessors: (0..self.up_to(3)).map(|_| self.cluster()).collect(),
             begun: self.rarely(2),
             adopts: self.rarely(8),
-            restore: None,
-            rollback: Rollback::default(),
             joins: if self.rarely(6) {
                 vec!["http://old:2379".into()]
             } else {
                 vec![]
             },
+            ..Birth::default()
         })
     }
 

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use muster_membership::comparison::{Comparison, Likeness};
 use muster_membership::{
     AgentReport, Birth, BirthPhase, ClusterId, Decision, Deletion, Disk, Endpoint, EtcdStatus, Identity, Launcher, Me,
-    Member, MemberId, MemberList, Memory, Observed, Peer, Reading, Rollback, Seat, Stop, Time, Turn, Wanted, Workload,
-    decide,
+    Member, MemberId, MemberList, Memory, Observed, Peer, Reading, Seat, Stop, Time, Turn, Wanted, Workload, decide,
 };
 
 use super::{AFTER_CLAIM, BEFORE_CLAIM, Bug, Etcd, World};
@@ -168,17 +167,8 @@ fn formed() -> Birth {
     Birth {
         phase: BirthPhase::Formed,
         no_older_volumes: true,
-        founder: None,
         cluster: Some(CLUSTER),
-        abandoned: None,
         of_here: true,
-        snapshot: None,
-        restore: None,
-        recover: None,
-        predecessors: Vec::new(),
-        begun: false,
-        joins: Vec::new(),
-        adopts: false,
-        rollback: Rollback::default(),
+        ..Birth::default()
     }
 }

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use muster_membership::{
     AgentReport, Birth, BirthPhase, ClusterId, Disk, Endpoint, EtcdStatus, Identity, Launcher, Me, Member, MemberId,
-    MemberList, Observed, Peer, Reading, Rollback, Seat, Service, Stop, Time, Unread, Wanted, Workload,
-    founding_cluster_id,
+    MemberList, Observed, Peer, Reading, Seat, Service, Time, Unread, Wanted, Workload, founding_cluster_id,
 };
 
 use super::{Bug, CLUSTERS, OLD, Record, SEATS, UNRELATED, World};
@@ -96,11 +95,8 @@ impl World {
                 .chain([record.predecessor])
                 .filter_map(id)
                 .collect(),
-            joins: vec![],
             begun: record.begun,
-            adopts: false,
-            restore: None,
-            rollback: Rollback::default(),
+            ..Birth::default()
         }
     }
 
@@ -172,24 +168,11 @@ impl World {
             let in_record = !self.record.formed && volume.claim == self.record.cluster;
             let claims = volume.claim > 0 && (volume.claim != self.record.abandoned || in_record);
             let report = AgentReport {
-                unverified: false,
-                outvoted: false,
-                offers_own_data: false,
-                busy: false,
                 has_data: volume.data > 0 || claims,
                 cluster: (volume.data > 0 && self.bug != Some(Bug::HidesItsCluster)).then(|| self.id(volume.data)),
                 service: self.service(other),
-                own_token_key: false,
-                snapshot_bytes: 0,
-                join_attempts: 0,
-                cut_off: false,
-                foreign_revision: None,
-                uptime_seconds: None,
-                stop: Stop::Unplanned,
-                slow_disk: false,
                 learner_places: 1,
-                beyond_3_5: false,
-                downgrades: false,
+                ..AgentReport::default()
             };
             let peer = Peer {
                 terminating: false,

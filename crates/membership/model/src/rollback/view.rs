@@ -106,13 +106,10 @@ impl World {
             abandoned: (record.abandoned > 0).then(|| id(record.abandoned)),
             of_here: true,
             snapshot: record.claimed_by.map(|_| "the past".to_owned()),
-            restore: None,
-            recover: None,
             predecessors: record.predecessors.iter().copied().map(id).collect(),
             begun: record.claimed_by.is_some(),
-            joins: vec![],
-            adopts: false,
             rollback: if outdated { Rollback::default() } else { self.rollback() },
+            ..Birth::default()
         }
     }
 
