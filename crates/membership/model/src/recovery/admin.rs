@@ -1,9 +1,9 @@
 //! The administrator of the recovery model: requests recoveries, abandons clusters, and applies the patches that seats suggest.
 
-use muster_membership::{Memory, Phase, Reason, Wait, decide};
+use muster_membership::decide;
 
 use super::{CLUSTERS, Record, SEATS, World};
-use crate::time::{LONG_AGO, NOW};
+use crate::time::NOW;
 
 impl World {
     /// Whether the record names a successor whose data no volume has or will have.
@@ -58,17 +58,7 @@ impl World {
 
     /// The message of a seat that has waited for long.
     fn lasting_message(&self, seat: usize) -> String {
-        let wait = Wait {
-            phase: Phase::Waiting,
-            reason: Reason::WrongCluster,
-            step: None,
-            since: LONG_AGO,
-        };
-        let memory = Memory {
-            wait: Some(wait),
-            ..self.memory(seat)
-        };
-        decide(&self.observed(seat, true), &memory, NOW).why
+        decide(&self.observed(seat, true), &self.late_memory(seat), NOW).why
     }
 
     /// The record after a patch that chooses a cluster.

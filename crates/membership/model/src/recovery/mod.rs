@@ -3,9 +3,11 @@
 //!
 //! The main model has one cluster. Here the old cluster and its successor may exist at once, and what matters is which
 //! of them runs where. Membership changes are therefore left out: a seat without data joins the cluster that serves.
-//! In some searches the birth record is lost too, and volumes of an unrelated cluster appear.
+//! In some searches the birth record is lost too, and volumes of an unrelated cluster appear. In those of [`restarts`], two clusters
+//! have met, and pods restart any number of times.
 
 mod admin;
+pub mod restarts;
 mod step;
 pub(crate) mod view;
 
@@ -126,6 +128,8 @@ pub struct World {
     pub mixes: bool,
     /// Whether, among such faults, there has been a partition, or a seat has started without the API server.
     pub was_blind: bool,
+    /// In a search of [`restarts`]: the cluster whose history the Service had last.
+    pub history: Option<u8>,
     /// The deliberate bug, if any.
     pub bug: Option<Bug>,
 }
@@ -159,6 +163,7 @@ impl World {
             served: 1 << OLD | 1 << UNRELATED,
             mixes: false,
             was_blind: false,
+            history: None,
             left: (faults, orders),
             bug: None,
         }
@@ -363,7 +368,8 @@ impl SmallWorld for World {
         }
         next.extend(self.faults().into_iter().map(Ok));
         next.extend(self.orders().into_iter().map(Ok));
-        next
+        next.extend(self.restarts().into_iter().map(Ok));
+        next.into_iter().map(|after| after?.with_history()).collect()
     }
 
     /// Runs without further faults, with an administrator who makes the necessary requests. True if in the end all

@@ -9,11 +9,20 @@ use super::view::token;
 use super::{Bug, OLD, Plan, Record, RecoveringSeat, SeatVolume, World};
 use crate::exhaustive::{Broken, ensure};
 use crate::state::fingerprint;
-use crate::time::NOW;
+use crate::time::{LONG_AGO, NOW};
 
 thread_local! {
     /// The results of [`World::decided`], by the fingerprint of its arguments.
     static DECIDED: RefCell<HashMap<u64, Box<Outcome>>> = RefCell::default();
+}
+
+/// The circumstances of a decision.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+enum Look {
+    Prompt,
+    WithoutApi,
+    /// The seat has waited for long.
+    Late,
 }
 
 /// The part of a decision that matters here.
@@ -42,9 +51,13 @@ impl World {
         if let Some(joined) = self.joined(seat) {
             return vec![Ok(joined)];
         }
-        [true, false]
+        let mut looks = vec![Look::Prompt, Look::WithoutApi];
+        if self.history.is_some() {
+            looks.push(Look::Late);
+        }
+        looks
             .into_iter()
-            .filter_map(|api| self.look(seat, api))
+            .filter_map(|look| self.look(seat, look))
             .map(Ok)
             .collect()
     }
@@ -62,7 +75,7 @@ impl World {
         })
     }
 
-    fn look(&self, seat: usize, api: bool) -> Option<Self> {
+    fn look(&self, seat: usize, look: Look) -> Option<Self> {
         // No agent observes the budgets or another agent's plan, so many states share a decision.
         let seats = self.seats.each_ref().map(|it| RecoveringSeat { plan: None, ..*it });
         let seen = Self {
@@ -71,11 +84,20 @@ impl World {
             ..*self
         };
         let outcome = DECIDED.with_borrow_mut(|decided| {
-            let outcome = decided.entry(fingerprint(&(&seen, seat, api)));
-            Outcome::clone(outcome.or_insert_with(|| Box::new(seen.decided(seat, api))))
+            let outcome = decided.entry(fingerprint(&(&seen, seat, look)));
+            Outcome::clone(outcome.or_insert_with(|| Box::new(seen.decided(seat, look))))
         });
         let mut after = self.clone();
-        after.was_blind |= self.mixes && !api && matches!(outcome.action, Some(Action::Start(_)));
+        if matches!(outcome.action, Some(Action::Start(_))) {
+            match look {
+                Look::Prompt => {}
+                Look::WithoutApi => {
+                    after.was_blind |= self.mixes;
+                    after.history = None;
+                }
+                Look::Late => after.excuse_late_start(seat),
+            }
+        }
         let it = &mut after.seats[seat];
         (it.announced, it.rival) = (outcome.announced, outcome.rival);
         it.plan = outcome.action.map(|action| Plan {
@@ -101,8 +123,26 @@ impl World {
         }
     }
 
-    fn decided(&self, seat: usize, api: bool) -> Outcome {
-        let decision = decide(&self.observed(seat, api), &self.memory(seat), NOW);
+    /// The memory of an agent that has waited for long because of another cluster.
+    pub(super) fn late_memory(&self, seat: usize) -> Memory {
+        let wait = Wait {
+            phase: Phase::Waiting,
+            reason: Reason::WrongCluster,
+            step: None,
+            since: LONG_AGO,
+        };
+        Memory {
+            wait: Some(wait),
+            ..self.memory(seat)
+        }
+    }
+
+    fn decided(&self, seat: usize, look: Look) -> Outcome {
+        let memory = match look {
+            Look::Prompt | Look::WithoutApi => self.memory(seat),
+            Look::Late => self.late_memory(seat),
+        };
+        let decision = decide(&self.observed(seat, look != Look::WithoutApi), &memory, NOW);
         let concerns = |action: &&Action| {
             matches!(
                 action,

@@ -163,3 +163,50 @@ fn two_clusters_serve_if_the_seats_hide_their_cluster_or_their_start() {
         assert!(way.ends_with(broken), "{bug:?}: {way}");
     }
 }
+
+/// Clusters that one seat can serve by itself.
+const SINGLE: u8 = OLD + 1;
+const OTHER_SINGLE: u8 = OLD + 2;
+
+fn naming(cluster: u8) -> Record {
+    Record {
+        cluster,
+        ..Record::default()
+    }
+}
+
+#[test]
+fn restarts_never_give_the_service_to_an_earlier_cluster() {
+    for data in [[SINGLE, OLD, OLD], [OLD, OLD, SINGLE]] {
+        holds(World::restarting(data, naming(OLD), OLD));
+    }
+    let record = Record {
+        abandoned: SINGLE,
+        ..naming(OLD)
+    };
+    holds(World::restarting([SINGLE, OLD, OLD], record, OLD));
+}
+
+#[test]
+fn restarts_change_the_history_once_towards_the_recorded_cluster() {
+    holds(World::restarting(
+        [UNRELATED, UNRELATED, SINGLE],
+        naming(SINGLE),
+        UNRELATED,
+    ));
+    holds(World::restarting([OLD, OLD, UNRELATED], naming(UNRELATED), OLD));
+}
+
+#[test]
+fn a_replaced_majority_does_not_serve_however_late_its_successor_is() {
+    let record = Record {
+        predecessor: OLD,
+        ..naming(SINGLE)
+    };
+    holds(World::restarting([OLD, OLD, SINGLE], record, SINGLE));
+}
+
+#[test]
+fn restarts_do_not_alternate_between_two_clusters_that_the_record_does_not_name() {
+    holds(World::restarting([OLD, OLD, SINGLE], naming(OTHER_SINGLE), OLD));
+}
