@@ -6,36 +6,42 @@
 //!
 //! | The other cluster | This seat |
 //! |---|---|
-//! | is the successor of this one in the birth record | gives way |
-//! | serves | gives way, unless it is a predecessor, or this one serves too and the record names it |
-//! | is starting | waits for the outcome |
+//! | is the formed one in the birth record, or the successor of this one | gives way |
+//! | is any, while the record names a third | does not start |
+//! | serves | gives way, unless the record puts this one first |
+//! | is starting, or has yet to stop | waits for the outcome |
 //! | is stopped, or has no quorum | starts |
 //!
 //! A seat that gives way stops etcd and keeps its data. It continues when an administrator has chosen a cluster, or when the other seat
-//! no longer has that data. It does not take over while that seat restarts, or clients would get the two histories in turn.
+//! no longer has that data.
 //!
 //! # Guarantees
+//!
+//! Without an administrator's choice, the Service changes its history only towards the recorded cluster, whichever pods restart. So
+//! while the record names another cluster, a seat first waits for the seats that have not reported.
 //!
 //! A seat reports that it is starting before it reads the other seats for the last time. So of two that start together, at least one
 //! sees the other. The seat of the recorded cluster then goes first, or else the lower seat.
 //!
 //! # Caveats
 //!
-//! A seat that cannot read the others starts all the same (invariant 7). The leaders' agents find the other cluster later, because each
-//! misses a member.
+//! The record may be stale, so the wait for a report ends after [`TIME_TO_REPORT`], unless the record has given this cluster up. A seat that
+//! has never read the record starts at once (invariant 7). The leaders' agents find the other cluster later, because each misses a member.
 
 use std::cmp::Reverse;
 use std::time::Duration;
 
 use muster_reasons::Reason;
 
-use crate::timing::{ASK_INTERVAL, REST_INTERVAL, TIME_TO_OFFER_CHOICE};
+use crate::timing::{ASK_INTERVAL, REST_INTERVAL, TIME_TO_OFFER_CHOICE, TIME_TO_REPORT};
 use crate::types::{
-    Action, Birth, BirthPhase, ClusterId, Draft, Memory, Need, Observed, Phase, Rival, Seat, Service, Time,
+    Action, Birth, BirthPhase, ClusterId, Draft, Memory, Need, Observed, Phase, Rival, Seat, Service, Time, Workload,
 };
 use crate::{advice, recovery};
 
 const NEEDS: [Need; 2] = [Need::Birth, Need::Peers];
+/// The revision of a cluster that has never had a write.
+const EMPTY: u64 = 1;
 
 /// Stops the local etcd if its cluster has to give way. `None` if it may continue.
 pub(crate) fn while_running(observed: &Observed, memory: &mut Memory, now: Time) -> Option<Draft> {
@@ -44,15 +50,11 @@ pub(crate) fn while_running(observed: &Observed, memory: &mut Memory, now: Time)
         return None;
     }
     let has_leader = observed.local.fresh(now).is_some_and(|status| status.leader.is_some());
-    let keeps_serving = has_leader && is_recorded(observed, own);
+    if has_leader && is_recorded(observed, own) {
+        return None;
+    }
     let mut rivals = rivals(observed, own, now).into_iter();
-    let (rival, _) = rivals.find(|(rival, service)| {
-        if keeps_serving {
-            replaces(observed, rival.cluster, own)
-        } else {
-            prevails(observed, *rival, *service, own)
-        }
-    })?;
+    let (rival, _) = rivals.find(|(rival, service)| prevails(observed, *rival, *service, own))?;
     if is_record_outdated(observed, now) {
         return Some(Draft::read(NEEDS));
     }
@@ -80,25 +82,31 @@ pub(crate) fn may_resume(observed: &Observed, own: ClusterId, memory: &mut Memor
         return Err(Draft::read([Need::Peers]));
     }
     let rivals = rivals(observed, own, now);
-    if rivals.is_empty() && memory.rival.is_none() {
+    let recorded_other = formed_cluster(observed).filter(|recorded| *recorded != own);
+    if rivals.is_empty() && memory.rival.is_none() && recorded_other.is_none() {
         return Ok(());
     }
     if is_record_outdated(observed, now) {
         return Err(Draft::read(all));
     }
+    // Of two clusters that the record does not name, either could win the next restart.
     let prevailing = rivals
         .iter()
-        .find(|(rival, service)| prevails(observed, *rival, *service, own));
+        .filter(|(rival, service)| recorded_other.is_some() || prevails(observed, *rival, *service, own))
+        .min_by_key(|(rival, _)| Some(rival.cluster) != recorded_other);
     let remembered = memory.rival.filter(|rival| still_prevails(observed, *rival, own, now));
-    memory.rival = prevailing.map(|(rival, _)| *rival).or(remembered);
-    let draft = match memory.rival {
-        Some(rival) => give_way(observed, own, rival, memory, now),
-        None => match take_turn(observed, own, &rivals, memory, now) {
-            Ok(()) => return Ok(()),
-            Err(draft) => draft,
-        },
+    memory.rival = match (prevailing, remembered) {
+        // The message would otherwise change with every write.
+        (Some((seen, _)), Some(known)) if seen.cluster == known.cluster && known.revision > EMPTY => Some(known),
+        (Some((seen, _)), _) => Some(*seen),
+        (None, remembered) => remembered,
     };
-    Err(draft.reading(all))
+    let outcome = match (memory.rival, recorded_other) {
+        (Some(rival), _) => Err(give_way(observed, own, rival, memory, now)),
+        (None, Some(recorded)) => await_reports(observed, own, recorded, memory, now),
+        (None, None) => take_turn(observed, own, &rivals, memory, now),
+    };
+    outcome.map_err(|draft| draft.reading(all))
 }
 
 /// Returns `Ok` unless another cluster has begun to serve since this seat claimed the birth record.
@@ -128,9 +136,9 @@ pub(crate) fn may_found(observed: &Observed, birth: &Birth, now: Time) -> Result
     Err(Draft::wait(Phase::Waiting, Reason::WrongCluster, why, REST_INTERVAL).reading(all))
 }
 
-/// Whether `own` gives way to the cluster of `rival`: that cluster replaces it, or serves and is not replaced by it.
+/// Whether `own` gives way to the cluster of `rival`: the record puts that first, or it serves and the record has no preference.
 fn prevails(observed: &Observed, rival: Rival, service: Service, own: ClusterId) -> bool {
-    replaces(observed, rival.cluster, own) || (service == Service::Serving && !replaces(observed, own, rival.cluster))
+    outranks(observed, rival.cluster, own) || (service == Service::Serving && !outranks(observed, own, rival.cluster))
 }
 
 /// Ends the wait for another cluster once etcd starts, as it does after this seat has joined that cluster.
@@ -167,6 +175,7 @@ fn rivals(observed: &Observed, own: ClusterId, now: Time) -> Vec<(Rival, Service
         let rival = Rival {
             seat,
             cluster,
+            revision: report.revision,
             own_token_key: report.own_token_key,
         };
         let is_related = cluster == own || is_recovered_as(own, cluster) || is_recovered_as(cluster, own);
@@ -186,20 +195,35 @@ fn is_recorded(observed: &Observed, cluster: ClusterId) -> bool {
     record.is_some_and(|birth| birth.cluster == Some(cluster) && !birth.is_abandoned())
 }
 
+/// The cluster that the birth record names, if that has formed and was not abandoned.
+fn formed_cluster(observed: &Observed) -> Option<ClusterId> {
+    let birth = observed.known_record()?;
+    if birth.phase == BirthPhase::Formed && !birth.is_abandoned() {
+        birth.cluster
+    } else {
+        None
+    }
+}
+
+/// Whether the birth record puts `first` before `other`.
+fn outranks(observed: &Observed, first: ClusterId, other: ClusterId) -> bool {
+    formed_cluster(observed) == Some(first) || replaces(observed, first, other)
+}
+
 /// Whether the birth record says that `new` has replaced `old`.
 fn replaces(observed: &Observed, new: ClusterId, old: ClusterId) -> bool {
     let record = observed.known_record();
     record.is_some_and(|birth| recovery::successor(birth, old) == Some(new))
 }
 
-/// Whether a seat that has given way keeps waiting, although the other cluster is not seen to serve.
+/// Whether a seat that has given way keeps waiting, although it does not see the other cluster now.
 fn still_prevails(observed: &Observed, rival: Rival, own: ClusterId, now: Time) -> bool {
     let report = observed.report_of(rival.seat, now);
     let has_lost_its_data = report.is_some_and(|report| report.cluster != Some(rival.cluster));
     let is_abandoned = observed
         .known_record()
         .is_some_and(|birth| birth.abandoned == Some(rival.cluster));
-    !has_lost_its_data && !is_abandoned && !replaces(observed, own, rival.cluster)
+    !has_lost_its_data && !is_abandoned && !outranks(observed, own, rival.cluster)
 }
 
 /// Waits for an administrator's choice or, if that is made, for the chosen cluster to serve.
@@ -207,7 +231,7 @@ fn give_way(observed: &Observed, own: ClusterId, rival: Rival, memory: &Memory, 
     let conflict = conflict(own, rival);
     if !replaces(observed, rival.cluster, own) {
         let choices = choices(observed, own, rival);
-        let why = format!("{conflict}, which served first: etcd stays stopped, and keeps its data{choices}");
+        let why = format!("{conflict}: etcd stays stopped, and keeps its data{choices}");
         return Draft::wait(Phase::Refused, Reason::WrongCluster, why, REST_INTERVAL);
     }
     let mut why = format!("{conflict}, which has replaced it: this seat joins once that serves");
@@ -220,6 +244,46 @@ fn give_way(observed: &Observed, own: ClusterId, rival: Rival, memory: &Memory, 
         }
     }
     Draft::wait(Phase::Waiting, Reason::WrongCluster, why, ASK_INTERVAL)
+}
+
+/// Returns `Ok` once every wanted seat has shown that it lacks the data of the `recorded` cluster, or has had its time for that.
+fn await_reports(
+    observed: &Observed,
+    own: ClusterId,
+    recorded: ClusterId,
+    memory: &Memory,
+    now: Time,
+) -> Result<(), Draft> {
+    let has_reported = |seat: &Seat| {
+        let report = observed.report_of(*seat, now);
+        *seat == observed.me.seat || report.is_some_and(|report| report.cluster.is_some() || !report.has_data)
+    };
+    let awaited = match observed.hint.and_then(Workload::seats) {
+        Some(wanted) => wanted.seats().find(|seat| !has_reported(seat)).map(|seat| seat.to_string()),
+        None => Some("another seat".to_owned()),
+    };
+    let (Some(awaited), Some(birth)) = (awaited, observed.known_record()) else {
+        return Ok(());
+    };
+    let mut why = format!(
+        "this volume has data of cluster {own}, but the birth record names cluster {recorded}, whose data {awaited} may have: \
+         waiting for its report"
+    );
+    // A record that knows this cluster is later than the volume, and so is not stale.
+    let is_given_up = birth.predecessors.contains(&own) || birth.abandoned == Some(own);
+    if !is_given_up {
+        let wait = memory
+            .wait
+            .filter(|wait| wait.phase == Phase::Waiting && wait.reason == Reason::WrongCluster);
+        if wait.is_some_and(|wait| wait.lasted(now) >= TIME_TO_REPORT) {
+            return Ok(());
+        }
+        why += &format!(", for {} s at most", TIME_TO_REPORT.as_secs());
+    } else if has_lasted(memory, now) {
+        let back = advice::continue_with(&observed.me, own, recorded, birth, observed.disk.own_token_key);
+        why += &format!("; bring that seat back; only if the data of {recorded} is permanently lost, {back}");
+    }
+    Err(Draft::wait(Phase::Waiting, Reason::WrongCluster, why, ASK_INTERVAL))
 }
 
 /// Returns `Ok` once a read after this seat's announcement has shown that no other cluster serves or is starting.
@@ -273,24 +337,46 @@ fn conflict(own: ClusterId, rival: Rival) -> String {
     )
 }
 
-/// The command for each choice. The first keeps things as they are.
+/// The command for each choice. The first is for the other cluster, which has prevailed, unless only this one has had a write.
 fn choices(observed: &Observed, own: ClusterId, rival: Rival) -> String {
     let Some(birth) = observed.known_record() else {
         return String::new();
     };
-    let sides = [
-        (rival.cluster, own, rival.own_token_key),
-        (own, rival.cluster, observed.disk.own_token_key),
-    ];
-    let open = sides.into_iter().filter(|(chosen, ..)| {
-        let has_yet_to_form = birth.cluster == Some(*chosen) && birth.phase != BirthPhase::Formed;
+    let here = Rival {
+        seat: observed.me.seat,
+        cluster: own,
+        revision: observed.disk.revision,
+        own_token_key: observed.disk.own_token_key,
+    };
+    let mut sides = [(rival, own), (here, rival.cluster)];
+    if rival.revision == EMPTY && here.revision > EMPTY {
+        sides.reverse();
+    }
+    let open = sides.into_iter().filter(|(chosen, _)| {
+        let has_yet_to_form = birth.cluster == Some(chosen.cluster) && birth.phase != BirthPhase::Formed;
         !has_yet_to_form
     });
     let commands: Vec<String> = open
-        .map(|(chosen, other, own_token_key)| advice::continue_with(&observed.me, chosen, other, birth, own_token_key))
+        .map(|(chosen, other)| advice::continue_with(&observed.me, chosen.cluster, other, birth, chosen.own_token_key))
         .collect();
+    let recorded = match birth.cluster {
+        Some(cluster) if is_recorded(observed, cluster) => cluster.to_string(),
+        _ => "neither".to_owned(),
+    };
     format!(
-        "; the cluster that you do not choose stops, and sets its data aside; {}",
+        "; the birth record names {recorded}; {}, and {}; the cluster that you do not choose stops, and sets its data aside; {}",
+        extent(rival),
+        extent(here),
         commands.join("; or ")
     )
+}
+
+/// How much data a cluster has. One that serves may have had more writes since.
+fn extent(side: Rival) -> String {
+    let Rival { cluster, revision, .. } = side;
+    match revision {
+        0 => format!("the revision of {cluster} is unknown"),
+        EMPTY => format!("{cluster} is empty, at revision {EMPTY}"),
+        _ => format!("{cluster} has reached revision {revision}"),
+    }
 }

@@ -69,6 +69,8 @@ pub const TIME_TO_CONFIRM_LOSS: Duration = Duration::from_secs(60);
 pub const TIME_TO_SWITCH: Duration = Duration::from_secs(30);
 /// How long a seat waits for the outcome of another cluster's start before its message offers the choice between the two.
 pub(crate) const TIME_TO_OFFER_CHOICE: Duration = Duration::from_secs(30);
+/// How long a seat whose cluster the birth record does not name waits for the other seats to report their data.
+pub(crate) const TIME_TO_REPORT: Duration = Duration::from_secs(60);
 /// How long a wanted seat may lack a member before the leader's agent looks for another cluster there.
 pub(crate) const TIME_TO_MISS_MEMBER: Duration = Duration::from_secs(5);
 /// How long the hook waits for the founder to release its bootstrap claim.

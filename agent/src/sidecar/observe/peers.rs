@@ -356,6 +356,7 @@ mod tests {
             restarted_seconds_ago: None,
             repair: None,
             awaits_turn: false,
+            revision: 0,
             adoptable_revision: None,
             highest_revision: None,
         }

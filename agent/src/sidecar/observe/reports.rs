@@ -9,6 +9,7 @@ pub(super) fn for_core(report: &StatusReport) -> AgentReport {
     AgentReport {
         has_data: report.has_data || report.member_id.is_some(),
         cluster: resumable_cluster(report),
+        revision: report.revision,
         service: service(report),
         own_token_key: report.own_token_key,
         snapshot_bytes: report.snapshot_bytes,

@@ -28,15 +28,17 @@ impl Observer {
         if !was_open {
             self.ctx.birth.saw_revisions(volume.archived_revisions());
         }
+        let mut revision = member.observed.disk.revision;
         // A running etcd changes its database during the read, and reports its revision itself.
-        if matches!(member.observed.launcher, Launcher::AwaitingPlan { .. }) {
-            let revisions = database::revisions(&volume.database());
-            self.ctx
-                .birth
-                .saw_revisions(revisions.map(|revisions| revisions.current));
+        if matches!(member.observed.launcher, Launcher::AwaitingPlan { .. }) || volume.identity().foreign {
+            revision = last_revision(volume);
+            self.ctx.birth.saw_revisions([revision]);
         }
         member.observed.me.volume.clone_from(&volume.identity().volume);
-        member.observed.disk = disk(volume, &member.observed.me.peer_url);
+        member.observed.disk = Disk {
+            revision,
+            ..disk(volume, &member.observed.me.peer_url)
+        };
     }
 
     /// Reads the revision of the seat's own data, if it is offered for an adoption. This must follow the other reads, which decide that.
@@ -45,7 +47,7 @@ impl Observer {
             && member.observed.known_record().is_some_and(|record| record.adopts)
             && member.observed.outage.is_some()
         {
-            member.observed.disk.foreign_revision = last_revision(volume);
+            member.observed.disk.revision = last_revision(volume);
         }
     }
 
@@ -160,7 +162,7 @@ fn disk(volume: &Volume, peer_url: &str) -> Disk {
         former_name: identity.former_name.clone(),
         corrupt_before: identity.discarded_corrupt,
         foreign: identity.foreign,
-        foreign_revision: if identity.foreign { last_revision(volume) } else { 0 },
+        revision: 0,
         of_another: false,
         own_token_key: wal.is_some_and(|wal| identity.own_token_key == Some(HexId(wal.cluster.0))),
         claimed: identity.claim.as_ref().map(|claim| ClusterId(claim.cluster_id.0)),

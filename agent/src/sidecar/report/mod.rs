@@ -293,7 +293,12 @@ impl Reporter {
             log_version: log_version(member).map(str::to_owned),
             snapshot_bytes: bytes_received(member.last_status(), &self.ctx.config.data_dir()),
             join_attempts: member.identity().map_or(0, |identity| identity.join_attempts),
-            adoptable_revision: (disk.foreign || offers_own_data).then_some(disk.foreign_revision),
+            adoptable_revision: (disk.foreign || offers_own_data).then_some(disk.revision),
+            revision: if facts.status.is_some() {
+                member.usage.revision
+            } else {
+                disk.revision
+            },
             offers_own_data,
             highest_revision: Some(self.ctx.birth.highest_revision()),
             cut_off: is_cut_off(&member.observed, self.ctx.now()),

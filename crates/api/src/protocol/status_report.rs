@@ -88,6 +88,9 @@ pub struct StatusReport {
     /// previous one.
     #[serde(default)]
     pub join_attempts: u32,
+    /// Revision of the seat's data; 0 if it is unknown.
+    #[serde(default)]
+    pub revision: u64,
     /// Revision of the data on a volume that is to be adopted; none for any other volume.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adoptable_revision: Option<u64>,
@@ -385,6 +388,7 @@ mod tests {
             repair: None,
             awaits_turn: true,
             room: Some(RoomReport::default()),
+            revision: 12,
             adoptable_revision: None,
             highest_revision: None,
         }
@@ -398,7 +402,7 @@ mod tests {
             "memberID": "0000000000000001", "clusterID": null, "phase": "Learner", "reason": "CatchingUp", "why": "It catches up.",
             "since": "2026-01-01T00:00:00Z", "quorum": "Ok", "voters": 2, "leader": null,
             "wantedSeats": 3, "terminating": false, "awaitsTurn": true, "version": "3.6.16", "logVersion": "3.6",
-            "snapshotBytes": 0, "joinAttempts": 2, "cutOff": false, "learnerPlaces": 8, "beyondEtcd35": true, "lockedOut": false, "downgrades": false, "settledVoters": ["0000000000000001"],
+            "snapshotBytes": 0, "revision": 12, "joinAttempts": 2, "cutOff": false, "learnerPlaces": 8, "beyondEtcd35": true, "lockedOut": false, "downgrades": false, "settledVoters": ["0000000000000001"],
             "uptimeSeconds": 60, "defragmentation": "", "dataHashes": [{"revision": 9, "since": -1, "hash": 7}],
             "room": {"shortage": null, "logIsTooLong": false},
             "disk": {"slow": false, "fastFsyncMicros": 900, "measuredAtIndex": 12, "transferredSecondsAgo": 5, "message": ""},

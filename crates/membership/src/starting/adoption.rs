@@ -127,7 +127,7 @@ fn found(observed: &Observed, wanted: Wanted, now: Time) -> Result<Draft, Draft>
                     let why = format!("{seat} also has data, but has not reported its revision");
                     return Err(again(Reason::OlderDataPossible, why));
                 };
-                if (revision, observed.me.seat) > (observed.disk.foreign_revision, seat) {
+                if (revision, observed.me.seat) > (observed.disk.revision, seat) {
                     let why = format!("{seat} has data up to revision {revision} and takes precedence");
                     return Err(again(Reason::WaitingForFounder, why));
                 }

@@ -21,7 +21,7 @@ pub enum Need {
     /// The members in the EtcdCluster's status.
     Published,
     /// The EndpointSlices, for this pod's entry and the other seats' pods, and each such pod's etcd Status and agent
-    /// report.
+    /// report. The birth record is read with them, until it has been read once.
     Peers,
     /// A fenced member list, preferably of this cluster.
     List(Option<ClusterId>),

@@ -121,6 +121,8 @@ pub struct Rival {
     pub seat: Seat,
     /// Its cluster.
     pub cluster: ClusterId,
+    /// The revision that it has reported; 0 if that is unknown. Only for messages.
+    pub revision: u64,
     /// Whether that cluster has its own key for login tokens. Only for messages.
     pub own_token_key: bool,
 }

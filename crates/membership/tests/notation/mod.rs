@@ -30,11 +30,11 @@
 //! pods: unknown                                                 the EndpointSlices; see `pod`
 //! pods read: earlier | together                                 than everything else
 //! pod 0: gone | a0@c1 leads | a0@c1 leader a2, learner, applied 5, ending, agent empty, agent data 7
-//! volume: …, revision 5 / pod 0: foreign 5                      the last revision in foreign data, here and at a peer
+//! volume: …, revision 5 / pod 0: foreign 5                      the last revision here, and in a peer's foreign data
 //! pod 0: foreign 5, its own                                     it offers its own data for an adoption
 //! too low: quota | transactions | none                          a limit that is too low for the external cluster
 //! pod 0: …, agent cut off, learner number 2                    its agent has lost the API server; its join attempts
-//! pod 0: …, holds c2, starts | serves                           the cluster of its data, and what its agent says of its etcd
+//! pod 0: …, holds c2, revision 5, starts | serves               the cluster of its data, and what its agent says of its etcd
 //! voter: missed | heard                                         whether the leader receives nothing from a voter
 //! pod 0: …, up 60                                               seconds since its agent started
 //! pod 0: …, slow disk                                          its agent reports a slow disk

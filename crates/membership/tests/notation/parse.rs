@@ -86,7 +86,7 @@ pub(super) fn disk(value: &str) -> Result<Disk, String> {
             ("nameless", _) => disk.nameless = true,
             ("once", name) => disk.former_name = Some(name.into()),
             ("foreign", _) => disk.foreign = true,
-            ("revision", revision) => disk.foreign_revision = number(revision)?,
+            ("revision", revision) => disk.revision = number(revision)?,
             ("another's", _) => disk.of_another = true,
             ("token", "key") => disk.own_token_key = true,
             ("claims", cluster) => disk.claimed = Some(ClusterId(id(cluster)?)),
@@ -233,6 +233,9 @@ pub(super) fn peer(value: &str) -> Result<Peer, String> {
             }
             _ if word.starts_with("holds ") => {
                 agent.get_or_insert_with(|| report(true)).cluster = Some(ClusterId(id(&word["holds ".len()..])?));
+            }
+            _ if word.starts_with("revision ") => {
+                agent.get_or_insert_with(|| report(true)).revision = number(&word["revision ".len()..])?;
             }
             "serves" => agent.get_or_insert_with(|| report(true)).service = Service::Serving,
             "starts" => agent.get_or_insert_with(|| report(true)).service = Service::Starting,

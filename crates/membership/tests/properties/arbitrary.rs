@@ -193,7 +193,7 @@ impl Choices<'_> {
             former_name: self.rarely(3).then(|| "once".into()),
             corrupt_before: self.rarely(4),
             foreign: self.rarely(12),
-            foreign_revision: 0,
+            revision: 0,
             late_entries: false,
             rollback: RollbackNotes::default(),
             of_another: self.rarely(4),
@@ -397,6 +397,8 @@ pub(crate) fn with_data(mut o: Observed, peers_answer: bool) -> Observed {
     (o.disk.claimed, o.disk.foreign) = (None, false);
     if let Some((_, Some(birth))) = &mut o.birth.seen {
         birth.predecessors.clear();
+        // Invariant 1 takes precedence, so the seat would first wait for the others' reports.
+        birth.cluster = birth.cluster.and(Some(wal.cluster));
     }
     o.hook_waits = false;
     o.container_ends = false;

@@ -103,8 +103,8 @@ pub struct Disk {
     pub snapshot: Option<String>,
     /// Whether the data is another cluster's, and can only seed a new cluster.
     pub foreign: bool,
-    /// The last revision in that data, or in the seat's own while it offers that for an adoption.
-    pub foreign_revision: u64,
+    /// The last revision in the database when etcd last did not run, or while the seat offers it for an adoption; 0 if it is unknown.
+    pub revision: u64,
     /// Whether the volume is `unreadable` because it belongs to another seat or cluster.
     pub of_another: bool,
     /// Whether the data's cluster has its own key for login tokens. Only for messages.

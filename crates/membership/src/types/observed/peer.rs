@@ -22,6 +22,8 @@ pub struct AgentReport {
     pub has_data: bool,
     /// The cluster of the data from which its etcd runs, or would resume.
     pub cluster: Option<ClusterId>,
+    /// The revision of that data; 0 if it is unknown. Only for messages.
+    pub revision: u64,
     /// Whether its etcd serves clients.
     pub service: Service,
     /// Whether that cluster has its own key for login tokens. Only for messages.

@@ -29,6 +29,7 @@ impl Choices<'_> {
     pub(super) fn report(&mut self) -> AgentReport {
         AgentReport {
             cluster: None,
+            revision: 0,
             service: Service::Stopped,
             own_token_key: false,
             unverified: false,
