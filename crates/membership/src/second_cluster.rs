@@ -259,7 +259,10 @@ fn await_reports(
         *seat == observed.me.seat || report.is_some_and(|report| report.cluster.is_some() || !report.has_data)
     };
     let awaited = match observed.hint.and_then(Workload::seats) {
-        Some(wanted) => wanted.seats().find(|seat| !has_reported(seat)).map(|seat| seat.to_string()),
+        Some(wanted) => wanted
+            .seats()
+            .find(|seat| !has_reported(seat))
+            .map(|seat| seat.to_string()),
         None => Some("another seat".to_owned()),
     };
     let (Some(awaited), Some(birth)) = (awaited, observed.known_record()) else {

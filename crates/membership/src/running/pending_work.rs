@@ -2,7 +2,7 @@
 //! result justifies a read and never an action.
 
 use crate::timing::TIME_TO_MISS_MEMBER;
-use crate::types::{Member, Observed, Time, Wanted, Workload};
+use crate::types::{Freshness, Member, Observed, Time, Wanted, Workload};
 
 /// Whether a wanted seat has no member yet.
 pub(crate) fn lacks_members(observed: &Observed) -> bool {
@@ -13,9 +13,15 @@ pub(crate) fn lacks_members(observed: &Observed) -> bool {
 }
 
 /// Whether the local member leads, and some seat has not taken part in its cluster for a while. Another cluster may serve there.
+/// Without a Status, as from data with another password, the agent must assume so of any member that has a leader.
 pub(crate) fn misses_a_seat(observed: &Observed, now: Time) -> bool {
-    let status = observed.local.fresh(now);
-    let leads = status.is_some_and(|status| status.leader == Some(status.identity.member));
+    let leads = match observed.local.check(now) {
+        Freshness::Fresh(status) => status.leader == Some(status.identity.member),
+        Freshness::Stale => false,
+        Freshness::Failed(_) => {
+            return observed.disk.wal_seen && observed.leaderless_since.is_none() && !observed.container_ends;
+        }
+    };
     let has_lasted = observed
         .view_since
         .is_some_and(|since| now.since(since) >= TIME_TO_MISS_MEMBER);
