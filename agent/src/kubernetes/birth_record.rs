@@ -14,7 +14,7 @@ use muster_api::HexId;
 use muster_api::protocol::birth::{BirthRecord, Claim, Formed, Founding};
 use muster_api::protocol::rollback::record::{PROGRESS, REQUEST};
 use muster_api::protocol::snapshot_source::SnapshotSource;
-use muster_membership::{Birth, BirthPhase, ClusterId, Seat};
+use muster_membership::{Birth, BirthPhase, ClusterId, Provenance, Seat};
 
 use super::Kubernetes;
 use crate::process::runtime::lock;
@@ -72,13 +72,20 @@ impl BirthStore {
         let object = self.api.config_maps.get_opt(&name).await?;
         let record = object.as_ref().map(parse).transpose()?;
         *lock(&self.last) = object;
+        let uid = self.uid();
         if let Some(record) = &record {
             *lock(&self.known) = Some(record.clone());
             if record.cluster_id().is_some() {
                 *lock(&self.last_claimed) = Some(record.clone());
             }
         }
-        Ok(record.map(|r| seen(&r, &self.api.config.namespace, self.api.clock.now())))
+        let namespace = &self.api.config.namespace;
+        Ok(record.map(|record| seen(&record, uid.as_deref(), namespace, self.api.clock.now())))
+    }
+
+    /// The UID of the ConfigMap that was last read.
+    fn uid(&self) -> Option<String> {
+        lock(&self.last).as_ref()?.metadata.uid.clone()
     }
 
     /// Whether the record, as it was last seen, says that `cluster` has its own token key.
@@ -158,12 +165,14 @@ impl BirthStore {
     pub(crate) async fn claim_recovery(&self, claim: Claim, before: ClusterId) -> Result<(), BirthFailure> {
         let transport = self.api.config.certificates.transport();
         let pod = &self.api.config.pod;
+        let uid = self.uid();
         self.write(|record| {
             let before = HexId(before.0);
             let is_present = record.cluster_id() == Some(before);
             let is_back = record.predecessors.last() == Some(&before) && record.is_given_up();
-            let adopts = record.adopts && record.effective().phase == Founding::Unclaimed;
-            let predecessors = match (record.recover.is_some(), is_present || is_back) {
+            let adopts_copy = record.adopts_copy(uid.as_deref()) && matches!(record.phase, Founding::Formed(_));
+            let adopts = adopts_copy || (record.adopts && record.effective().phase == Founding::Unclaimed);
+            let predecessors = match (record.recover.is_some() || adopts_copy, is_present || is_back) {
                 // The abandoned cluster may still be running, so the new cluster must supersede it too.
                 (true, true) if is_back => {
                     let (last, earlier) = record.predecessors.split_last().unwrap_or((&before, &[]));
@@ -266,6 +275,7 @@ impl BirthStore {
         source: Option<SnapshotSource>,
         own_token_key: Option<HexId>,
     ) -> Result<(), BirthFailure> {
+        let uid = self.uid();
         self.write(|record| match record.phase.clone() {
             Founding::Claimed(claim) => Ok(BirthRecord {
                 phase: Founding::Formed(Formed {
@@ -284,6 +294,7 @@ impl BirthStore {
                     .collect(),
                 ..record
             }
+            .with_uid(uid.as_deref())
             .with_own_token_key(own_token_key)),
             _ => Err(BirthFailure::Changed("it is not claimed")),
         })
@@ -291,10 +302,10 @@ impl BirthStore {
     }
 
     /// Records a formed cluster if the record is missing or unclaimed. A deleted record of the same cluster is restored
-    /// as last read, including its external members and its predecessors.
+    /// as last read, including its external members and its predecessors. One that names the cluster gets its own UID.
     ///
     /// # Errors
-    /// The request failed, or the record already names a cluster.
+    /// The request failed, or the record names another cluster.
     pub(crate) async fn republish(&self, cluster: ClusterId, own_token_key: Option<HexId>) -> Result<(), BirthFailure> {
         let missing = lock(&self.last).is_none();
         let namespace = Some(self.api.config.namespace.clone());
@@ -319,7 +330,7 @@ impl BirthStore {
                 abandoned: known.abandoned.filter(|id| *id != cluster_id),
                 recover: None,
                 begun: false,
-                ..known.with_peer_service(&names)
+                ..known.with_peer_service(&names).with_uid(None)
             };
             let record = record.having_seen([self.highest_revision()]);
             let name = names.birth_record();
@@ -333,6 +344,7 @@ impl BirthStore {
             return with_timeout(self.api.config_maps.patch(&name, &apply, &body)).await;
         }
         let seen_revisions = known.seen_revisions();
+        let uid = self.uid();
         self.write(|record| match record.phase {
             // The installer's keys stay as it has written them.
             Founding::Unclaimed => Ok(BirthRecord {
@@ -345,7 +357,9 @@ impl BirthStore {
                 ..record.with_peer_service(&names)
             }
             .having_seen(seen_revisions)
+            .with_uid(uid.as_deref())
             .with_own_token_key(own_token_key)),
+            Founding::Formed(_) if record.cluster_id() == Some(cluster_id) => Ok(record.with_uid(uid.as_deref())),
             _ => Err(BirthFailure::Changed("it already names a cluster")),
         })
         .await
@@ -380,8 +394,8 @@ fn parse(object: &ConfigMap) -> Result<BirthRecord, BirthFailure> {
     Ok(BirthRecord::from_data(&object.data.clone().unwrap_or_default())?)
 }
 
-/// Converts the record to the core's type. It was read in `namespace` at `now`.
-fn seen(record: &BirthRecord, namespace: &str, now: Timestamp) -> Birth {
+/// Converts the record to the core's type. It was read from the ConfigMap with `uid` in `namespace` at `now`.
+fn seen(record: &BirthRecord, uid: Option<&str>, namespace: &str, now: Timestamp) -> Birth {
     Birth {
         phase: match record.phase {
             Founding::Unclaimed => BirthPhase::Unclaimed,
@@ -395,13 +409,20 @@ fn seen(record: &BirthRecord, namespace: &str, now: Timestamp) -> Birth {
         cluster: record.cluster_id().map(|id| ClusterId(id.0)),
         abandoned: record.abandoned.map(|id| ClusterId(id.0)),
         of_here: record.namespace.as_deref() == Some(namespace),
+        provenance: if record.is_copy(uid) {
+            Provenance::Copied
+        } else if record.uid() == uid {
+            Provenance::Original
+        } else {
+            Provenance::Unmarked
+        },
         snapshot: record.snapshot.clone(),
         restore: record.restore.clone(),
         recover: record.recover.clone(),
         predecessors: record.predecessors.iter().map(|id| ClusterId(id.0)).collect(),
         begun: record.begun,
         joins: record.joins.clone(),
-        adopts: record.adopts,
+        adopts: record.adopts || record.adopts_copy(uid),
         rollback: rollback::seen(record, now),
     }
 }

@@ -15,6 +15,7 @@ mod publish;
 mod quorum_check;
 mod replacement;
 mod root_secret;
+pub(crate) mod service_account;
 mod stateful_set;
 mod watches;
 mod workload;

@@ -33,8 +33,9 @@ pub(crate) struct Unchanged(pub(crate) Instant);
 pub(crate) struct WatchedRecord {
     /// This is about the record's data, and ignores the checks.
     pub(crate) unchanged: Unchanged,
-    /// Whether this very object was formed and is unclaimed now. A new object may be meant for the cluster that replaces this one.
-    pub(crate) was_emptied: bool,
+    /// Whether this is a copy, or this very object was formed and is unclaimed now. A new unclaimed one may be meant for the cluster that
+    /// replaces this one.
+    pub(crate) was_overwritten: bool,
     pub(crate) checks: BTreeMap<Seat, QuorumCheck>,
 }
 
@@ -63,7 +64,9 @@ impl Kubernetes {
             }
             let checks = record.as_ref().map(quorum_check::checks_in).unwrap_or_default();
             let uid = record.as_ref().and_then(|record| record.metadata.uid.clone());
-            let phase = record.as_ref().and_then(phase_of);
+            let content = record.as_ref().and_then(parsed);
+            let is_copy = content.as_ref().is_some_and(|content| content.is_copy(uid.as_deref()));
+            let phase = content.map(|content| content.phase);
             let was_emptied = phase == Some(Founding::Unclaimed) && uid.is_some() && uid == formed_uid;
             if matches!(phase, Some(Founding::Formed(_))) {
                 formed_uid = uid;
@@ -73,7 +76,7 @@ impl Kubernetes {
                 &state,
                 Some(WatchedRecord {
                     unchanged,
-                    was_emptied,
+                    was_overwritten: was_emptied || is_copy,
                     checks,
                 }),
             );
@@ -92,9 +95,9 @@ impl Kubernetes {
     }
 }
 
-fn phase_of(record: &ConfigMap) -> Option<Founding> {
+fn parsed(record: &ConfigMap) -> Option<BirthRecord> {
     let data = record.data.clone().unwrap_or_default();
-    Some(BirthRecord::from_data(&data).ok()?.phase)
+    BirthRecord::from_data(&data).ok()
 }
 
 /// Passes on the events of a watch for ever. A failure is passed on as `Init`, because the watch then starts over with a list.

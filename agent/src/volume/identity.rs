@@ -70,6 +70,9 @@ pub(crate) struct VolumeIdentity {
     /// The image and flags with which etcd last served.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_good: Option<LastGood>,
+    /// The UID of the service account under which etcd last served.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) service_account: Option<String>,
     /// True if data that etcd could not open, or that differed from the majority's, was archived on this volume. That is done only once.
     #[serde(default)]
     pub(crate) discarded_corrupt: bool,

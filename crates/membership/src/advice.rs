@@ -67,6 +67,16 @@ pub(crate) fn adopt(me: &Me, cluster: ClusterId) -> String {
     )
 }
 
+/// The choices for volumes whose birth record is a copy.
+pub(crate) fn adopt_or_resume(me: &Me) -> String {
+    format!(
+        "start a new cluster from the newest volume, with higher revisions: `{}`; or, only if these are the original volumes, \
+         resume: `{}`",
+        patch_record(me, "\"adoptsOnce\":\"true\""),
+        patch_record(me, "\"uid\":null")
+    )
+}
+
 /// The command that records `cluster` as the successor of `other`, and of the one in `birth`. If that is another cluster, the patch
 /// removes its founder and its origin. New members learn from the record whether to use an `own_token_key`.
 pub(crate) fn continue_with(

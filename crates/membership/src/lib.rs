@@ -30,7 +30,7 @@
 //! ```text
 //!   types/        the input (Observed), the output (Decision, Action), and the state between calls (Memory)
 //!   decide ─┬─ starting/  etcd is not running ─┬─ bootstrap, join           no WAL
-//!           │                                  ├─ resume                    a WAL
+//!           │                                  ├─ resume, copies            a WAL
 //!           │                                  └─ adoption, migration       data or members of another cluster
 //!           ├─ running/   etcd is running ─────┬─ leave, turn               the seat is unwanted, or its pod terminates
 //!           │                                  ├─ defragmentation           the member restarts without clients

@@ -7,7 +7,8 @@ use std::time::Duration;
 use muster_api::Reason;
 use muster_api::crd::status::Quorum;
 use muster_membership::{
-    Action, ArchiveReason, BirthPhase, MemberId, Observed, Phase, RollbackStep, Seat, StartPlan, Time, Workload,
+    Action, ArchiveReason, BirthPhase, MemberId, Observed, Phase, Provenance, RollbackStep, Seat, StartPlan, Time,
+    Workload,
 };
 
 use super::SeatEvent;
@@ -116,8 +117,19 @@ pub(crate) fn event_of_step(step: &Action, observed: &Observed, why: &str) -> Op
         // Nothing was lost: this write records the external cluster that the seats join.
         Action::RepublishBirth { .. } if joins_external_cluster(observed) => return None,
         Action::RepublishBirth { cluster } => {
-            let note =
-                format!("restored the birth record, which was missing or did not mark cluster {cluster} as formed");
+            let formed = observed
+                .known_record()
+                .filter(|birth| birth.phase == BirthPhase::Formed);
+            let note = match formed.map(|birth| birth.provenance) {
+                None => {
+                    format!("restored the birth record, which was missing or did not mark cluster {cluster} as formed")
+                }
+                Some(Provenance::Copied) => format!(
+                    "adopted a restored copy of the birth record, because cluster {cluster} serves; if its volumes were restored too, \
+                     restart its clients"
+                ),
+                Some(Provenance::Original | Provenance::Unmarked) => return None,
+            };
             SeatEvent::warning(seat, Reason::BirthRecordRestored, note)
         }
         Action::AddLearner => SeatEvent::normal(seat, Reason::Joining, "added to the cluster as a learner"),

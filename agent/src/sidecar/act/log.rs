@@ -81,6 +81,7 @@ fn describe(action: &Action) -> (&'static str, Verb, &'static str) {
         Action::BeginRecovery => ("BeginRecovery", RECORD, "that the recovery has begun"),
         Action::EndForSuccessor => ("EndForSuccessor", TELL, "etcd to stop, because a new cluster replaces this one"),
         Action::KeepDatabase => ("KeepDatabase", ARCHIVE, "the data, keeping its database for the recovery"),
+        Action::AdoptVolume => ("AdoptVolume", RECORD, "on the volume that its data is a copy"),
         Action::MarkFormed => ("MarkFormed", RECORD, "in the birth record that the cluster has formed"),
         Action::RepublishBirth { .. } => ("RepublishBirth", ("repair", "repaired"), "the birth record"),
         Action::ChangePeerUrl { .. } => ("ChangePeerUrl", ("change", "changed"), "the peer URL of POD"),

@@ -149,6 +149,7 @@ impl Executor {
             }
             Action::EndForSuccessor => Ok(self.ctx.launcher.send(FromAgent::End)?),
             Action::KeepDatabase => keep_database(member, why),
+            Action::AdoptVolume => self.adopt_volume(member),
             Action::Rollback(step) => roll_back(&self.ctx, member, step, why).await,
             Action::ReturnClaim { volume } => self.return_claim(member, volume).await,
             Action::MarkFormed => {

@@ -6,6 +6,7 @@ use muster_api::HexId;
 use muster_membership::{ArchiveReason, Time};
 
 use super::Executor;
+use crate::kubernetes::service_account;
 use crate::sidecar::maintenance::wal_upgrade::WalMarker;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::archive::archive_with;
@@ -19,6 +20,20 @@ impl Executor {
         self.note_good_start(member, now);
         self.note_home(member, now);
         self.note_learner_slots(member);
+    }
+
+    /// Marks the volume's data as another cluster's.
+    pub(super) fn adopt_volume(&self, member: &mut LocalMember) -> anyhow::Result<()> {
+        let config = &self.ctx.config;
+        // After a failure, the volume is opened again.
+        member.volume = None;
+        member.volume = Some(Volume::adopt(
+            &config.volume,
+            &config.pod,
+            config.home(),
+            rand::random(),
+        )?);
+        Ok(())
     }
 
     /// Records the cluster of a volume of format version 1, which does not name it. It is the cluster that lists the
@@ -55,7 +70,8 @@ impl Executor {
         if serves {
             let settings = Some(self.ctx.settings());
             record(member, "the last working settings on the volume", |id| {
-                id.last_good = settings
+                id.last_good = settings;
+                id.service_account.clone_from(&service_account::UID);
             });
         }
     }

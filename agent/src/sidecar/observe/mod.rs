@@ -143,12 +143,13 @@ impl Observer {
         member.observed.retires = self.ctx.workload.settings().retires;
         member.observed.order_hinted = self.ctx.workload.settings().has_order;
         member.observed.rollback_hinted = self.ctx.workload.settings().has_rollback;
-        member.observed.record_emptied = self
+        member.observed.record_overwritten = self
             .ctx
             .watched_record
             .borrow()
             .as_ref()
-            .is_some_and(|record| record.was_emptied);
+            .is_some_and(|record| record.was_overwritten);
+        member.observed.awaits_permissions = self.awaits_permissions(member);
         member.observed.lacks_password = member.observed.disk.wal.is_none()
             && self
                 .ctx

@@ -1,15 +1,21 @@
 //! Reads the volume: its identity file and etcd's data.
 
+use std::time::Duration;
+
 use muster_api::HexId;
 use muster_membership::{
-    ClusterId, Disk, Identity, Launcher, MemberId, RollbackNotes, founding_cluster_id, founding_member_id,
+    ClusterId, Disk, Identity, Launcher, MemberId, RollbackNotes, Unread, founding_cluster_id, founding_member_id,
     founding_urls,
 };
 
 use super::{Observer, misplaced};
+use crate::kubernetes::service_account;
 use crate::sidecar::member::LocalMember;
 use crate::volume::database;
 use crate::volume::{MemberRecord, Volume, VolumeError, wal};
+
+/// How long after a restored pod has started a tool may restore its Role and RoleBinding.
+const PERMISSIONS_TIMEOUT: Duration = Duration::from_secs(300);
 
 impl Observer {
     /// Opens the volume if necessary, and records its contents.
@@ -64,6 +70,15 @@ impl Observer {
             }
             Launcher::Absent | Launcher::Blocked | Launcher::LockFails { .. } => {}
         }
+    }
+
+    /// Whether the birth record is denied to a service account under which the volume has not served.
+    pub(super) fn awaits_permissions(&self, member: &LocalMember) -> bool {
+        let former = member.identity().and_then(|identity| identity.service_account.as_ref());
+        let is_new = former.is_some_and(|former| service_account::UID.as_ref() != Some(former));
+        let birth = &member.observed.birth;
+        let is_denied = birth.seen.is_none() && matches!(birth.failed, Some((_, Unread::Refused(_))));
+        is_new && is_denied && self.ctx.age() < PERMISSIONS_TIMEOUT
     }
 
     /// Whether the birth record requests the adoption of volumes from another cluster or tool.

@@ -25,6 +25,7 @@ pub fn action(action: &Action) -> String {
         Action::EndForSuccessor => "ends its etcd, as another cluster takes its place".into(),
         Action::KeepDatabase => "sets its data aside, and keeps its database".into(),
         Action::Rollback(step) => format!("takes the step {step:?} of a rollback"),
+        Action::AdoptVolume => "offers its data to a new cluster".into(),
         Action::MarkFormed => "notes in the birth record that the cluster has formed".into(),
         Action::RepublishBirth { .. } => "writes the birth record again".into(),
         Action::ChangePeerUrl { .. } => "changes its own URL".into(),

@@ -240,6 +240,7 @@ fn alone(
         | Action::BeginRecovery
         | Action::EndForSuccessor
         | Action::KeepDatabase
+        | Action::AdoptVolume
         | Action::Rollback(_)
         | Action::ChangePeerUrl { .. }
         | Action::PruneArchives

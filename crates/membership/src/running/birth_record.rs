@@ -1,4 +1,4 @@
-//! Keeps the birth record in the phase `formed`, and recreates it if it was deleted or emptied.
+//! Keeps the birth record in the phase `formed`, recreates it if it was deleted or emptied, and adopts a copy of it.
 
 use muster_reasons::Reason;
 
@@ -6,7 +6,8 @@ use crate::running::fallback::is_fallback;
 use crate::running::{fallback, pending_work, publication};
 use crate::timing::{BIRTH_RECORD_INTERVAL, BIRTH_RECORD_INTERVAL_AT_REST, RETRY_INTERVAL, TIME_TO_DEPUTISE};
 use crate::types::{
-    Action, Attempts, Birth, BirthPhase, ClusterId, Draft, EtcdStatus, Freshness, Memory, Need, Observed, Phase, Time,
+    Action, Attempts, Birth, BirthPhase, ClusterId, Draft, EtcdStatus, Freshness, Memory, Need, Observed, Phase,
+    Provenance, Time,
 };
 
 /// Decides whether this agent reads or writes the birth record. `None` if neither.
@@ -25,7 +26,11 @@ pub(crate) fn birth_record(
     if !is_due(observed, cluster, leads, memory, now) {
         return None;
     }
-    let formed = |record: &Option<Birth>| record.as_ref().is_some_and(|birth| birth.phase == BirthPhase::Formed);
+    let lacks_uid = |birth: &Birth| birth.cluster == Some(cluster) && birth.provenance != Provenance::Original;
+    let formed = |record: &Option<Birth>| {
+        let birth = record.as_ref();
+        birth.is_some_and(|birth| birth.phase == BirthPhase::Formed && !lacks_uid(birth))
+    };
     let written = observed.birth.fresh(now).is_some_and(formed);
     // A failed write is retried with backoff, and blocks nothing else.
     if memory.record_attempts.is_some_and(|attempts| !attempts.again(now)) && !written {
@@ -52,6 +57,7 @@ pub(crate) fn birth_record(
         None => Action::RepublishBirth { cluster },
         Some(birth) if birth.phase == BirthPhase::Unclaimed => Action::RepublishBirth { cluster },
         Some(birth) if birth.phase == BirthPhase::Claimed && birth.cluster == Some(cluster) => Action::MarkFormed,
+        Some(birth) if lacks_uid(birth) => Action::RepublishBirth { cluster },
         Some(_) => {
             memory.formed_as_of = Some(now);
             memory.record_unknown_since = None;
@@ -87,7 +93,7 @@ fn is_due(observed: &Observed, cluster: ClusterId, leads: bool, memory: &mut Mem
         .known_record()
         .is_some_and(|birth| birth.cluster.is_some_and(|id| id != cluster));
     // A seat that lost its volume needs the record too, but its old member is still listed. The slow check covers it.
-    let interval = if observed.record_emptied {
+    let interval = if observed.record_overwritten && !names_another {
         RETRY_INTERVAL
     } else if names_another || pending_work::lacks_members(observed) {
         BIRTH_RECORD_INTERVAL

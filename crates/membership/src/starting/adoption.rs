@@ -33,7 +33,8 @@ impl Observed {
     /// long enough that the database is final.
     #[must_use]
     pub fn offers_own_data(&self, now: Time) -> bool {
-        let is_requested = |birth: &Birth| birth.adopts && birth.phase == BirthPhase::Unclaimed;
+        let is_requested =
+            |birth: &Birth| birth.adopts && (birth.phase == BirthPhase::Unclaimed || birth.is_formed_copy());
         let has_own_data = self.disk.wal.is_some() && !self.disk.foreign;
         let has_outage = self.outage.is_some() && recovery::is_leaderless(self, now);
         has_own_data && has_outage && self.known_record().is_some_and(is_requested)
@@ -76,10 +77,10 @@ fn step(observed: &Observed, wal: Identity, now: Time) -> Result<Draft, Draft> {
     if let Some(draft) = recovery::without_etcd(observed, wal, now) {
         return Ok(draft);
     }
-    let abandoned = birth.is_abandoned();
+    let is_open = birth.is_abandoned() || (birth.adopts && birth.is_formed_copy());
     match (birth.phase, birth.cluster) {
         (BirthPhase::Unclaimed, _) => found(observed, wanted, now),
-        _ if abandoned => found(observed, wanted, now),
+        _ if is_open => found(observed, wanted, now),
         (BirthPhase::Formed, Some(cluster)) => {
             let list = Need::List(Some(cluster));
             let nobody = |clause: String| wait(Reason::NoMemberAnswers, &clause).reading([list]);

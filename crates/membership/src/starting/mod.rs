@@ -10,6 +10,7 @@
 pub(crate) mod adoption;
 mod bootstrap;
 pub(crate) mod bootstrap_claim;
+mod copies;
 pub(crate) mod failed_starts;
 mod founder;
 mod join;

@@ -12,6 +12,7 @@
 //! | This seat stopped etcd because a majority has [`other_data`] | The data is archived, once per volume |
 //! | Its cluster was abandoned for a restore, and is [`forgotten`] | The data is archived |
 //! | Another seat has a [`second_cluster`] that serves or starts | The seat waits |
+//! | The birth record is one of the [`copies`] that a tool restores | The seat waits |
 //! | The birth record and the peers name another cluster | The seat refuses to start |
 //! | The volume has no recorded owner | The seat waits for [`origin`] to confirm it |
 
@@ -19,7 +20,7 @@ use muster_reasons::Reason;
 
 use crate::quorum::quorum;
 use crate::recovery::forgotten;
-use crate::starting::origin;
+use crate::starting::{copies, origin};
 use crate::timing::REST_INTERVAL;
 use crate::types::{
     Action, ArchiveReason, ClusterId, Draft, Freshness, Identity, MemberList, Memory, Need, Observed, Phase, StartPlan,
@@ -57,14 +58,12 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
     }
     match list {
         Freshness::Stale => Draft::read([Need::List(Some(wal.cluster)), Need::Peers]),
-        Freshness::Failed(_) => either(
-            second_cluster::may_resume(observed, wal.cluster, memory, now).map(|()| {
-                start(
-                    Reason::Resuming,
-                    "no member of this cluster responds to a linearizable read: starting etcd from its data",
-                )
-            }),
-        ),
+        Freshness::Failed(_) => either(may_start_alone(observed, wal.cluster, memory, now).map(|()| {
+            start(
+                Reason::Resuming,
+                "no member of this cluster responds to a linearizable read: starting etcd from its data",
+            )
+        })),
         Freshness::Fresh(list) if list.cluster == wal.cluster => {
             if !list.members.contains_key(&wal.member) {
                 either(rejoin::removed(observed, wal, now))
@@ -84,6 +83,12 @@ pub(crate) fn resume(observed: &Observed, wal: Identity, corrupt: bool, memory: 
         }
         Freshness::Fresh(list) => either(another_cluster_answers(observed, wal, list, memory, now)),
     }
+}
+
+/// Returns `Ok` if etcd may start although no member of its `own` cluster responds.
+fn may_start_alone(observed: &Observed, own: ClusterId, memory: &mut Memory, now: Time) -> Result<(), Draft> {
+    copies::may_resume(observed, own, now)?;
+    second_cluster::may_resume(observed, own, memory, now)
 }
 
 fn start(reason: Reason, why: &str) -> Draft {
@@ -144,7 +149,7 @@ fn another_cluster_answers(
     if record.is_some_and(|birth| recovery::successor(birth, wal.cluster) == Some(list.cluster)) {
         return superseded(observed, wal, list.cluster, now);
     }
-    second_cluster::may_resume(observed, wal.cluster, memory, now)?;
+    may_start_alone(observed, wal.cluster, memory, now)?;
     if record.is_some_and(|birth| birth.cluster == Some(list.cluster)) {
         let why = format!(
             "the volume holds data of cluster {}, but the birth record and the members name cluster {}: give \

@@ -89,11 +89,13 @@ pub enum Action {
     EndForSuccessor,
     /// Archive the volume's data, but keep its database as the snapshot that the successor starts from.
     KeepDatabase,
+    /// Record on the volume that its data is a copy, which can only seed a new cluster.
+    AdoptVolume,
     /// Take a step of a rollback.
     Rollback(RollbackStep),
     /// Set the claimed birth record to `formed`.
     MarkFormed,
-    /// Write a missing or unclaimed birth record as `formed`.
+    /// Write a missing or unclaimed birth record as `formed`, or give a formed one its own UID.
     RepublishBirth {
         /// The cluster that it names.
         cluster: ClusterId,

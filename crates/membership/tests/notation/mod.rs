@@ -22,7 +22,9 @@
 //! order read: none                                              in the read only
 //! replicas: 3                                                   the StatefulSet's, only for messages
 //! record: none | unclaimed | claimed c1 | formed c1, and: attested, by 0/v0, by 0/none, abandoned c1, from elsewhere,
-//!         joins old-0 (an external member's URL), from some words (a snapshot), recover o1 (a request), after c1 (a predecessor)
+//!         joins old-0 (an external member's URL), from some words (a snapshot), recover o1 (a request), after c1 (a predecessor),
+//!         copied | unmarked (by its UID)
+//! permissions: awaited | given                                  of a service account that is new to the volume
 //! status: none | c1                                             the cluster ID in the EtcdCluster's status
 //! published: none | a1 c1: 0 a0, 1 a1 | nothing                  the leader and the members in the EtcdCluster's status
 //! unchanged: for 6s                                             the local etcd's members and leader have not changed
@@ -162,7 +164,8 @@ impl Scene {
             "disk" => o.disk_hangs = value == "hangs",
             "etcdutl" => o.lacks_etcdutl = value == "missing",
             "password" => o.lacks_password = value == "unusable",
-            "watched record" => o.record_emptied = value == "emptied",
+            "watched record" => o.record_overwritten = value == "overwritten",
+            "permissions" => o.awaits_permissions = value == "awaited",
             "retires" => o.retires = value == "yes",
             "voters" => o.voters_since = Some(since(value, self.now)?),
             "unchanged" => o.view_since = Some(since(value, self.now)?),

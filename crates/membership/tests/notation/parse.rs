@@ -163,6 +163,8 @@ pub(super) fn record(value: &str) -> Result<Option<Birth>, String> {
                 let volume = Some(volume.to_owned()).filter(|volume| volume != "none");
                 birth.founder = Some(("t".into(), Seat(number(seat)?), volume));
             }
+            ("copied", _) => birth.provenance = Provenance::Copied,
+            ("unmarked", _) => birth.provenance = Provenance::Unmarked,
             ("begun", _) => birth.begun = true,
             ("adopts", _) => birth.adopts = true,
             ("joins", url) => birth.joins.push(url.to_owned()),

@@ -57,6 +57,7 @@ fn action(action: &Action) -> String {
         Action::EndForSuccessor => "end etcd: another cluster takes its place".into(),
         Action::KeepDatabase => "set the data aside, and keep its database for the new cluster".into(),
         Action::Rollback(step) => super::rollback::show(step),
+        Action::AdoptVolume => "note on the volume: is a copy".into(),
         Action::MarkFormed => "mark the birth record formed".into(),
         Action::RepublishBirth { cluster } => format!("write the birth record again: formed {}", short(cluster.0)),
         Action::Start(StartPlan::New { token, from_snapshot }) => {

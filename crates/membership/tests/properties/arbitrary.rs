@@ -294,7 +294,8 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         misses_a_voter: false,
         disk_hangs: bytes.last().is_some_and(|byte| byte % 8 == 4),
         lacks_password: bytes.last().is_some_and(|byte| byte % 8 == 6),
-        record_emptied: bytes.last().is_some_and(|byte| byte % 8 == 5),
+        awaits_permissions: false,
+        record_overwritten: bytes.last().is_some_and(|byte| byte % 8 == 5),
         lacks_etcdutl: bytes.last().is_some_and(|byte| byte % 8 == 7),
         ..Observed::nothing_yet(me(seat), "t".into())
     };

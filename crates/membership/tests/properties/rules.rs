@@ -121,6 +121,7 @@ impl Seen<'_> {
             Action::EndForSuccessor => self.end_for_successor(),
             Action::Rollback(_) => Err("no rollback was requested".into()),
             Action::StopToRejoin => Err("no difference was found".into()),
+            Action::AdoptVolume => Err("the record is no copy".into()),
             Action::KeepDatabase => self.keep_database(),
             Action::RepublishBirth { cluster } if self.waits_for_plan() => self.join_external(*cluster),
             Action::MarkFormed | Action::RepublishBirth { .. } => self.record(action),

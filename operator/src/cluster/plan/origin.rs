@@ -7,6 +7,7 @@ use muster_api::protocol::birth::{BirthRecord, Founding, UNCLAIMED, key};
 use muster_api::protocol::snapshot_source::SnapshotSource;
 
 use crate::cluster::desired::DesiredCluster;
+use crate::cluster::observe::birth_record::parsed;
 use crate::cluster::observe::members::without_seat;
 
 /// The keys that describe one etcd cluster. They are removed when the record is reset to unclaimed.
@@ -50,6 +51,9 @@ pub(crate) fn to_record(cluster: &DesiredCluster, record: Option<&ConfigMap>, se
     } else if awaits_first_start(&parsed) && !needs_unclaimed(cluster) {
         // If the founder starts first, it records the snapshot that it actually used.
         wanted.push((key::SNAPSHOT, cluster.spec.snapshot.clone()));
+    } else if cluster.spec.adopts && is_restored(record) {
+        // The agents know whether a member serves, and otherwise claim the record as it is.
+        wanted.push((key::ADOPTS, Some(true.to_string())));
     }
     if opens || !is_copy {
         wanted.push((key::HOME, cluster.spec.namespace.clone()));
@@ -116,6 +120,12 @@ pub(crate) fn copied_from<'a>(cluster: &DesiredCluster, record: Option<&'a Confi
     (Some(home) != cluster.spec.namespace.as_ref()).then_some(home.as_str())
 }
 
+/// Whether a tool has restored the record, and no member has served since.
+fn is_restored(record: Option<&ConfigMap>) -> bool {
+    let uid = record.and_then(|record| record.metadata.uid.as_deref());
+    parsed(record).is_some_and(|record| record.is_copy(uid))
+}
+
 /// The client URLs of the cluster to migrate from.
 pub(crate) fn endpoints(cluster: &DesiredCluster) -> Vec<String> {
     cluster
@@ -137,7 +147,9 @@ pub(crate) fn settled(
     let is_seat = |member: &MemberStatus| {
         cluster.spec.names.seat_of_peer_url(&member.peer_url).is_some() && member.role == Role::Voter
     };
-    if cluster.spec.size == 0 || members.len() < cluster.spec.size as usize || !members.iter().all(is_seat) {
+    let is_complete = members.len() >= cluster.spec.size as usize && members.iter().all(is_seat);
+    // The status may have been restored with the record.
+    if cluster.spec.size == 0 || !is_complete || is_restored(record) {
         return RecordNotes::new();
     }
     let noted = |key: &&str| record.is_some_and(|record| record.data.iter().flatten().any(|(known, _)| known == key));
@@ -302,6 +314,15 @@ mod tests {
             returned.ends_with("phase=unclaimed -snapshot adopts=true"),
             "{returned}"
         );
+    }
+
+    #[test]
+    fn a_restored_record_gets_the_request_for_its_volumes_whatever_the_status_says() {
+        let restored = format!("{FORMED} owner=new uid=earlier");
+        assert_eq!(notes("", &restored, false), "");
+        for has_status in [false, true] {
+            assert_eq!(notes("volumes", &restored, has_status), "adopts=true");
+        }
     }
 
     #[test]

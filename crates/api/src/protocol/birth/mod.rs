@@ -14,6 +14,7 @@ use crate::protocol::snapshot_source::SnapshotSource;
 use crate::protocol::transport::Transport;
 use crate::values::id::HexId;
 
+mod copy;
 mod peer_service;
 mod revisions;
 #[cfg(test)]
@@ -61,6 +62,10 @@ pub mod key {
     pub const INHERITED: &str = "inherited";
     /// The namespace in which the operator saw the record first. A record in another one is a copy.
     pub const HOME: &str = "home";
+    /// The UID that the ConfigMap had when a member last served. A record with another UID is a copy.
+    pub const UID: &str = "uid";
+    /// `true` if an administrator has chosen a new cluster from the volumes that came with this copy. Unlike [`ADOPTS`], it applies once.
+    pub const ADOPTS_ONCE: &str = "adoptsOnce";
     /// An administrator's request to recover from one seat's data: that seat's `status.seats[].outage`.
     pub const RECOVER: &str = "recover";
     /// The IDs of the clusters that recoveries have replaced, oldest first.
@@ -138,9 +143,8 @@ pub struct BirthRecord {
     pub adopts: bool,
     /// Progress of the bootstrap.
     pub phase: Founding,
-    /// The keys that have no field here, which every write keeps. Some are of a later release, but this one depends on six: the
-    /// peer Service, the revision scale, the highest revision, the own token keys, and a rollback's request and progress. Methods
-    /// in this folder and in `rollback/record.rs` read and write them.
+    /// The keys that have no field here, which every write keeps. Some are of a later release. Methods in this folder and in
+    /// `rollback/record.rs` read and write the others.
     pub unknown: BTreeMap<String, String>,
 }
 

@@ -15,6 +15,18 @@ pub enum BirthPhase {
     Formed,
 }
 
+/// What the UID in the birth record says about its ConfigMap.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub enum Provenance {
+    /// A member has served under this very object.
+    #[default]
+    Original,
+    /// The record has no UID yet.
+    Unmarked,
+    /// The record was written to another object, which a tool has restored.
+    Copied,
+}
+
 /// The birth record: the ConfigMap that says whether the cluster was bootstrapped, and by which volume.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Birth {
@@ -31,6 +43,8 @@ pub struct Birth {
     pub abandoned: Option<ClusterId>,
     /// Whether the record names this namespace. Only a record without a founder names one.
     pub of_here: bool,
+    /// Whether the record is a copy.
+    pub provenance: Provenance,
     /// A description of the snapshot that the cluster starts from. `None` if it starts empty.
     pub snapshot: Option<String>,
     /// The snapshot that the next cluster starts from if this one is abandoned. Only for messages.
@@ -53,6 +67,11 @@ impl Birth {
     /// Whether an administrator has abandoned the cluster that the record names.
     pub(crate) fn is_abandoned(&self) -> bool {
         self.cluster.is_some() && self.cluster == self.abandoned
+    }
+
+    /// Whether this is the copy of a record whose cluster had formed.
+    pub(crate) fn is_formed_copy(&self) -> bool {
+        self.phase == BirthPhase::Formed && self.provenance == Provenance::Copied
     }
 
     /// The rollback that created the cluster that the record names, unless that cluster was abandoned.

@@ -13,7 +13,7 @@ mod rollback;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-pub use birth::{Birth, BirthPhase};
+pub use birth::{Birth, BirthPhase, Provenance};
 pub use deletion::{Absence, Deletion, PlannedRestart, RestartPurpose, RestartStage, Stop};
 pub(crate) use demand::Demand;
 pub use demand::{Order, Wanted, Workload};
@@ -274,8 +274,11 @@ pub struct Observed {
     pub replicas: Option<u32>,
     /// The birth record; `None` if the API server says that there is none.
     pub birth: Reading<Option<Birth>>,
-    /// Whether the watch has seen a formed birth record being overwritten with an unclaimed one. A hint.
-    pub record_emptied: bool,
+    /// Whether the watch has seen a formed birth record being overwritten with an unclaimed one, or with a copy. A hint.
+    pub record_overwritten: bool,
+    /// Whether the API server denies access to a service account that is new to this volume. A tool that restores a namespace may
+    /// create the pods before their Role. The agent limits the time for which it says so.
+    pub awaits_permissions: bool,
     /// The cluster ID in the EtcdCluster's status.
     pub status_cluster: Reading<Option<ClusterId>>,
     /// The members in the EtcdCluster's status; `None` if there is no EtcdCluster.
@@ -382,7 +385,8 @@ impl Observed {
             rollback_hinted: false,
             replicas: None,
             birth: Reading::default(),
-            record_emptied: false,
+            record_overwritten: false,
+            awaits_permissions: false,
             status_cluster: Reading::default(),
             published: Reading::default(),
             endpoint: Reading::default(),

@@ -40,6 +40,7 @@ pub(crate) const NAMES: [&str; 31] = [
 /// The kind of an action.
 pub(crate) fn name(action: &Action) -> &'static str {
     match action {
+        Action::AdoptVolume => "AdoptVolume",
         Action::AddLearner => "AddLearner",
         Action::Archive(ArchiveReason::Corrupt) => "Archive corrupt",
         Action::Archive(ArchiveReason::Leftovers) => "Archive leftovers",
