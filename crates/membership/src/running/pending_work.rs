@@ -2,7 +2,7 @@
 //! result justifies a read and never an action.
 
 use crate::timing::TIME_TO_MISS_MEMBER;
-use crate::types::{Freshness, Member, Observed, Time, Wanted, Workload};
+use crate::types::{Member, Observed, Time, Wanted, Workload};
 
 /// Whether a wanted seat has no member yet.
 pub(crate) fn lacks_members(observed: &Observed) -> bool {
@@ -13,15 +13,14 @@ pub(crate) fn lacks_members(observed: &Observed) -> bool {
 }
 
 /// Whether the local member leads, and some seat has not taken part in its cluster for a while. Another cluster may serve there.
-/// Without a Status, as from data with another password, the agent must assume so of any member that has a leader.
+/// An agent that has had no Status of a resumed member, as from data with another password, must assume so.
 pub(crate) fn misses_a_seat(observed: &Observed, now: Time) -> bool {
-    let leads = match observed.local.check(now) {
-        Freshness::Fresh(status) => status.leader == Some(status.identity.member),
-        Freshness::Stale => false,
-        Freshness::Failed(_) => {
-            return observed.disk.wal_seen && observed.leaderless_since.is_none() && !observed.container_ends;
-        }
+    let Some(status) = observed.local.fresh(now) else {
+        let has_resumed = observed.disk.wal_seen && observed.first_start.is_none();
+        let may_serve = observed.leaderless_since.is_none() && !observed.container_ends;
+        return has_resumed && may_serve && observed.local.seen.is_none() && observed.local.failed.is_some();
     };
+    let leads = status.leader == Some(status.identity.member);
     let has_lasted = observed
         .view_since
         .is_some_and(|since| now.since(since) >= TIME_TO_MISS_MEMBER);

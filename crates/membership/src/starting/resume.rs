@@ -149,8 +149,10 @@ fn another_cluster_answers(
     if record.is_some_and(|birth| recovery::successor(birth, wal.cluster) == Some(list.cluster)) {
         return superseded(observed, wal, list.cluster, now);
     }
-    may_start_alone(observed, wal.cluster, memory, now)?;
-    if record.is_some_and(|birth| birth.cluster == Some(list.cluster)) {
+    let permission = may_start_alone(observed, wal.cluster, memory, now);
+    let is_recorded = record.is_some_and(|birth| birth.cluster == Some(list.cluster));
+    // An agent's report leads to a message with the choices.
+    if is_recorded && memory.rival.is_none() && !observed.peers.is_stale(now) {
         let why = format!(
             "the volume holds data of cluster {}, but the birth record and the members name cluster {}: give \
              the seat the correct volume or an empty one",
@@ -158,6 +160,7 @@ fn another_cluster_answers(
         );
         return Err(Draft::wait(Phase::Refused, Reason::WrongCluster, why, REST_INTERVAL).reading(all));
     }
+    permission?;
     Ok(start(
         Reason::Resuming,
         "no member of this cluster responds: starting etcd from its data",

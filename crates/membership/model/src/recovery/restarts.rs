@@ -42,7 +42,7 @@ impl World {
         let is_given_up = self.record.predecessors() >> cluster & 1 == 1 || self.record.abandoned == cluster;
         let is_away = self.seats.iter().any(|seat| !seat.up);
         if is_away && cluster != self.record.cluster && !is_given_up {
-            self.history = Some(cluster);
+            self.history = self.history.and(Some(cluster));
         }
     }
 

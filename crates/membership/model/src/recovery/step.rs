@@ -52,7 +52,7 @@ impl World {
             return vec![Ok(joined)];
         }
         let mut looks = vec![Look::Prompt, Look::WithoutApi];
-        if self.history.is_some() {
+        if self.record.formed && ![0, self.record.cluster].contains(&it.volume.data) {
             looks.push(Look::Late);
         }
         looks

@@ -130,7 +130,7 @@ fn a_lost_record_and_a_strangers_volume_end_in_one_cluster() {
 }
 
 /// A new installation was recovered from the stranger's volume in seat 2. Seat 0 has yet to get its own, which makes a quorum with seat 1.
-fn recovered_from_the_stranger(bug: Option<Bug>) -> World {
+fn recovered_from_the_stranger() -> World {
     let successor = OLD + 1;
     let mut world = World::reinstalled([OLD, OLD, successor], 1, 1);
     (world.seats[0].up, world.seats[1].running, world.seats[2].running) = (false, true, true);
@@ -140,27 +140,27 @@ fn recovered_from_the_stranger(bug: Option<Bug>) -> World {
         predecessor: UNRELATED,
         ..Record::default()
     };
-    (world.clusters, world.bug) = (successor, bug);
+    world.clusters = successor;
     world.served |= 1 << successor;
     world
 }
 
 #[test]
 fn a_quorum_that_returns_beside_a_recovered_stranger_waits_or_is_waited_for() {
-    holds(recovered_from_the_stranger(None));
+    holds(recovered_from_the_stranger());
 }
 
 #[test]
 fn two_clusters_serve_if_the_seats_hide_their_cluster_or_their_start() {
-    // The first split is also for good.
-    for (bug, broken) in [
-        (Bug::HidesItsCluster, "does not come back"),
-        (Bug::HidesItsStart, "two clusters serve together"),
-    ] {
-        let mut world = recovered_from_the_stranger(Some(bug));
-        world.left.1 = 0;
-        let way = search(world).unwrap_err();
-        assert!(way.ends_with(broken), "{bug:?}: {way}");
+    for bug in [Bug::HidesItsCluster, Bug::HidesItsStart] {
+        let mut world = World::reinstalled([OLD, OLD, SINGLE], 0, 0);
+        (world.clusters, world.bug) = (SINGLE, Some(bug));
+        world.served |= 1 << SINGLE;
+        let way = search(world.clone()).unwrap_err();
+        // A split that lasts is found first.
+        let is_split = way.ends_with("two clusters serve together") || way.ends_with("does not come back");
+        assert!(is_split, "{bug:?}: {way}");
+        search(World { bug: None, ..world }).unwrap();
     }
 }
 
