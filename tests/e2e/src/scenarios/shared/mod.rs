@@ -6,6 +6,7 @@ pub(crate) mod archive;
 pub(crate) mod backups;
 pub(crate) mod contents;
 pub(crate) mod dns;
+pub(crate) mod installation;
 pub(crate) mod joint_deletion;
 pub(crate) mod long_names;
 pub(crate) mod manifests;

@@ -4,12 +4,12 @@ use anyhow::{Context as _, Result, ensure};
 use muster_api::Reason;
 use serde_json::{Value, json};
 
-use super::installation::Installation;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::archive::Archive;
 use crate::scenarios::shared::backups::{run_schedule, volume};
 use crate::scenarios::shared::contents::Contents;
+use crate::scenarios::shared::installation::Installation;
 use crate::scenarios::shared::steps;
 use crate::scenarios::shared::tls::secret;
 use crate::scenarios::shared::volumes::folder_of;

@@ -9,7 +9,6 @@ mod faulty_disks;
 mod foreign_volume;
 mod full_database;
 mod inconsistent_data;
-mod installation;
 mod long_defragmentation;
 mod lost_record;
 mod lost_volumes;

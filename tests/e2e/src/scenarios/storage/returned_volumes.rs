@@ -5,11 +5,11 @@ use muster_api::Reason;
 use serde_json::json;
 use tokio::process::Command;
 
-use super::installation::Installation;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::installation::Installation;
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::tls::set_tls;
 use crate::scenarios::shared::volumes::folder_of;

@@ -4,11 +4,11 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
 use super::copies::write;
-use super::installation::Installation;
 use crate::agent;
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::installation::Installation;
 use crate::wait::{holds, secs, until};
 
 #[rustfmt::skip]
