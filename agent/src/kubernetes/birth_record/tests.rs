@@ -33,10 +33,11 @@ async fn written(
 ) -> Option<BirthRecord> {
     let (client, mut server) = pair();
     let store = BirthStore::new(Kubernetes::new(client, &config()));
-    let object = ConfigMap {
+    let mut object = ConfigMap {
         data: Some(record.to_data()),
         ..ConfigMap::default()
     };
+    object.metadata.uid = Some("present".into());
     let served = tokio::spawn(async move {
         let answer = serde_json::to_vec(&object).unwrap();
         let (_, read) = server.next_request().await.unwrap();
@@ -185,4 +186,23 @@ async fn the_long_scale_outlives_an_abandoned_cluster_and_the_agent_that_saw_it(
     assert_eq!(scale(None, 9).await, RevisionScale::Short);
     assert_eq!(scale(None, 1_798_313_643_006_458).await, RevisionScale::Long);
     assert_eq!(scale(Some(SnapshotSource::default()), 9).await, RevisionScale::Long);
+}
+
+#[tokio::test]
+async fn a_copy_is_claimed_only_on_request_and_a_serving_member_makes_it_the_original() {
+    let copy = BirthRecord::formed("", HexId(1)).with_uid(Some("earlier"));
+    let Founding::Claimed(next) = claimed(Some("v")) else {
+        unreachable!()
+    };
+    let claim = async |store: &BirthStore| store.claim_recovery(next.clone(), ClusterId(1)).await;
+    assert_eq!(written(copy.clone(), claim).await, None);
+    let chosen = BirthRecord {
+        adopts: true,
+        ..copy.clone()
+    };
+    assert_eq!(written(chosen.clone(), claim).await.unwrap().predecessors, [HexId(1)]);
+    assert_eq!(written(chosen.with_uid(Some("present")), claim).await, None);
+
+    let serve = async |store: &BirthStore| store.republish(ClusterId(1), None).await;
+    assert_eq!(written(copy, serve).await.unwrap().uid(), Some("present"));
 }

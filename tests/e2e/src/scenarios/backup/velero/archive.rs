@@ -14,6 +14,7 @@ const KINDS: &str = "persistentvolumeclaims,serviceaccounts,secrets,configmaps,p
     endpointslices,etcdbackups,etcdbackupschedules,etcdclusters,networkpolicies,poddisruptionbudgets,rolebindings,roles,statefulsets";
 
 /// The objects of a namespace, and the PVs of its PVCs with the folders that hold their copies.
+#[derive(Clone)]
 pub(super) struct Archive {
     objects: Vec<Value>,
     volumes: Vec<(Value, PathBuf)>,
@@ -34,10 +35,24 @@ impl Archive {
             let name = claim["metadata"]["name"].as_str().unwrap_or_default();
             let volume = cx.kubectl.volume_of(name).await?;
             let path = volume["spec"]["local"]["path"].as_str().context("no local volume")?;
-            let saved = copy(cx, path.into(), "saved").await?;
+            let saved = copy(cx, path.into()).await?;
             volumes.push((volume, saved));
         }
         Ok(Self { objects, volumes })
+    }
+
+    /// The same archive, in which the object with this kind and name has the entries of `patch` in its top-level fields.
+    pub(super) fn patched(&self, (kind, name): (&str, &str), patch: &Value) -> Self {
+        let mut archive = self.clone();
+        let objects = archive.objects.iter_mut();
+        for object in objects.filter(|object| object["kind"] == kind && object["metadata"]["name"] == name) {
+            for (field, entries) in patch.as_object().into_iter().flatten() {
+                for (key, value) in entries.as_object().into_iter().flatten() {
+                    object[field][key] = value.clone();
+                }
+            }
+        }
+        archive
     }
 
     /// Creates the namespace of `cx` with all objects and volumes.
@@ -46,7 +61,7 @@ impl Archive {
         namespace::create(cx).await?;
         for (volume, saved) in &self.volumes {
             let mut spec = volume["spec"].clone();
-            spec["local"]["path"] = json!(copy(cx, saved.clone(), &cx.namespace).await?);
+            spec["local"]["path"] = json!(copy(cx, saved.clone()).await?);
             spec["persistentVolumeReclaimPolicy"] = json!("Retain");
             spec["claimRef"] = json!({ "namespace": cx.namespace, "name": spec["claimRef"]["name"] });
             let name = format!(
@@ -74,8 +89,8 @@ fn is_saved(object: &Value) -> bool {
 }
 
 /// Copies a folder to one beside it, which is removed at the end.
-async fn copy(cx: &Ctx, from: PathBuf, suffix: &str) -> Result<PathBuf> {
-    let to = PathBuf::from(format!("{}-{suffix}", from.display()));
+async fn copy(cx: &Ctx, from: PathBuf) -> Result<PathBuf> {
+    let to = PathBuf::from(format!("{}-{:x}", from.display(), rand::random::<u32>()));
     let copied = Command::new("cp").arg("-a").args([&from, &to]).status().await?;
     ensure!(copied.success(), "cp: {copied}");
     let left = to.clone();

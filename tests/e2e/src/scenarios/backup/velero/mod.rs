@@ -1,6 +1,7 @@
 //! A whole namespace that comes back as Velero restores it: with new UIDs, without owner references and without status.
 
 mod archive;
+mod revisions;
 
 use std::rc::Rc;
 
@@ -14,18 +15,17 @@ use crate::ctx::Ctx;
 use crate::namespace;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::backups::{SECRET_KEY, completed, object};
+use crate::scenarios::shared::installation::Installation;
 use crate::scenarios::shared::steps::{apply_restore, ready, reason, run_offered};
 use crate::scenarios::shared::tls::secret;
 use crate::wait::{secs, until};
 
-pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
-    Hard,
-    "namespace-restored",
-    "every object of a namespace comes back without owner and status, under another name and under the same: all work, and no snapshot is pruned",
-    restored
-)
-.within(900)
-.needs(&[Tool::Versitygw])];
+#[rustfmt::skip]
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(Hard, "namespace-restored", "every object of a namespace comes back without owner and status, under another name and under the same: all work, and no snapshot is pruned", restored).within(900).needs(&[Tool::Versitygw]),
+    scenario!(Hard, "restored-revisions", "copies under the same name wait; each command works, and so do the manual's modifier and the setting", revisions::with_operator).within(900),
+    scenario!(Hard, "chart-restored-revisions", "the same with the etcd chart", revisions::with_chart).within(900).needs(&[Tool::Helm]),
+];
 
 async fn restored(cx: &Ctx) -> Result<()> {
     let demo = cx.cluster("demo").with_tls();
@@ -56,6 +56,7 @@ async fn restored(cx: &Ctx) -> Result<()> {
     cx.step("the namespace is lost");
     namespace::remove(cx).await?;
     archive.restore(cx).await?;
+    revisions::resume(&Installation::by_operator(cx)?).await?;
     ready(&demo, 3).await?;
     ensure!(demo.converged(3, secs(10)).await? == before, "it is another cluster");
     ensure!(secret(cx, "demo-ca").await? == ca, "the CA changed");
