@@ -4,6 +4,7 @@ mod copied_volumes;
 mod copies;
 mod data_protection;
 mod deleted_pvc;
+mod earlier_cluster;
 mod early_compaction;
 mod faulty_disks;
 mod foreign_volume;
@@ -32,6 +33,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     returned_volumes::SCENARIOS,
     lost_record::SCENARIOS,
     two_clusters::SCENARIOS,
+    earlier_cluster::SCENARIOS,
     uneven_copies::SCENARIOS,
     other_data::SCENARIOS,
     repairs::SCENARIOS,

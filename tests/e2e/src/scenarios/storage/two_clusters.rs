@@ -15,10 +15,9 @@ use crate::wait::{holds, secs, until};
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "two-installations", "recover shows the cluster IDs, chooses none, and names the seat that it cannot see", choice).within(600),
     scenario!(Hard, "chart-two-installations", "the same with the etcd chart", choice_in_chart).needs(&[Tool::Helm]).within(600),
-    scenario!(Hard, "two-clusters", "after a recovery from the wrong volume, the other two return: the later cluster waits, and its command brings the data back", later_one_waits).within(600),
-    scenario!(Hard, "chart-two-clusters", "the same with the etcd chart", later_one_waits_in_chart).needs(&[Tool::Helm]).within(600),
-    scenario!(Hard, "two-clusters-other-choice", "the command for the waiting cluster stops the serving one at once", waiting_one_is_chosen).within(600),
-    scenario!(Hard, "two-clusters-meet", "both clusters serve when they reach each other: only the recorded one continues, also after all pods restart", both_serve).within(600),
+    scenario!(Hard, "two-clusters", "after a recovery from the wrong volume, the other two serve while it is down: it prevails on its return, and their command brings the data back", restarts).within(600),
+    scenario!(Hard, "chart-two-clusters", "the same with the etcd chart", restarts_in_chart).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "two-clusters-meet", "both clusters serve when they reach each other: only the recorded one continues, and the first command keeps it", both_serve).within(600),
 ];
 
 /// The volumes by seat, and the IDs of the two clusters.
@@ -63,16 +62,7 @@ async fn mix(installation: &Installation<'_>) -> Result<Mixed> {
         if seat > 0 {
             attach(installation, volume).await?;
         }
-        let stored = cx.kubectl.get(&format!("pv/{volume}")).await?.context("no volume")?;
-        let claim = json!({
-            "apiVersion": "v1", "kind": "PersistentVolumeClaim",
-            "metadata": { "name": format!("data-{}", cluster.seat(seat)) },
-            "spec": {
-                "accessModes": stored["spec"]["accessModes"], "volumeName": volume,
-                "resources": { "requests": stored["spec"]["capacity"] },
-            },
-        });
-        cx.kubectl.apply(&claim).await?;
+        claim(cluster, seat, volume).await?;
     }
     installation.install_with("", spec).await?;
     for seat in [1, 2] {
@@ -85,14 +75,29 @@ async fn mix(installation: &Installation<'_>) -> Result<Mixed> {
     })
 }
 
+/// Creates the PVC of a seat for this volume.
+pub(super) async fn claim(cluster: &Cluster<'_>, seat: u32, volume: &str) -> Result<()> {
+    let kubectl = &cluster.cx.kubectl;
+    let stored = kubectl.get(&format!("pv/{volume}")).await?.context("no volume")?;
+    let claim = json!({
+        "apiVersion": "v1", "kind": "PersistentVolumeClaim",
+        "metadata": { "name": format!("data-{}", cluster.seat(seat)) },
+        "spec": {
+            "accessModes": stored["spec"]["accessModes"], "volumeName": volume,
+            "resources": { "requests": stored["spec"]["capacity"] },
+        },
+    });
+    kubectl.apply(&claim).await.map(drop)
+}
+
 /// Lets the PVC of the same name bind a retained volume.
-async fn attach(installation: &Installation<'_>, volume: &str) -> Result<()> {
+pub(super) async fn attach(installation: &Installation<'_>, volume: &str) -> Result<()> {
     let claim = json!({ "claimRef": { "uid": null } });
     installation.patch_volume(volume, claim).await
 }
 
 /// The message of a seat's agent, once it has these words.
-async fn reports(cluster: &Cluster<'_>, seat: u32, words: &str) -> Result<String> {
+pub(super) async fn reports(cluster: &Cluster<'_>, seat: u32, words: &str) -> Result<String> {
     until(&format!("seat {seat} to say {words:?}"), secs(120), async || {
         let report = agent::status(&cluster.pod(seat).await?.ip.context("no address")?).await?;
         let why = report["why"].as_str().unwrap_or_default();
@@ -155,87 +160,73 @@ async fn split(installation: &Installation<'_>) -> Result<Mixed> {
     // The agent of seat 1 has seen the other cluster, and would keep waiting.
     cx.kubectl.run_line(&format!("delete pod {name}-1")).await?;
     attach(installation, &mixed.volumes[0]).await?;
-    until("seats 0 and 1 to be ready", secs(120), async || {
+    // They first wait a minute for the report of seat 2.
+    until("seats 0 and 1 to be ready", secs(180), async || {
         are_ready(cluster, [true, true, false]).await
     })
     .await?;
     Ok(mixed)
 }
 
-async fn later_one_waits(cx: &Ctx) -> Result<()> {
-    return_later(&Installation::by_operator(cx)?).await
+async fn restarts(cx: &Ctx) -> Result<()> {
+    go_back(&Installation::by_operator(cx)?).await
 }
 
-async fn later_one_waits_in_chart(cx: &Ctx) -> Result<()> {
-    return_later(&Installation::by_chart(cx).await?).await
+async fn restarts_in_chart(cx: &Ctx) -> Result<()> {
+    go_back(&Installation::by_chart(cx).await?).await
 }
 
-async fn return_later(installation: &Installation<'_>) -> Result<()> {
-    let (cluster, cx) = (&installation.cluster, installation.cluster.cx);
-    let mixed = split(installation).await?;
+/// Ends the fault of seat 2 with this `verb`, and returns the choices once only that seat serves.
+async fn recorded_one_returns(installation: &Installation<'_>, verb: &str) -> Result<String> {
+    let cluster = &installation.cluster;
     for container in ["agent", "etcd"] {
-        cx.fault(&format!("kill {} {container}", cluster.path(2))).await?;
+        let fault = format!("{verb} {} {container}", cluster.path(2));
+        cluster.cx.fault(&fault).await?;
     }
-    holds("seat 2 to stay out", secs(30), async || {
-        are_ready(cluster, [true, true, false]).await
+    until("only seat 2 to be ready", secs(90), async || {
+        are_ready(cluster, [false, false, true]).await
     })
     .await?;
-    continue_with_present(installation, 2, &mixed).await
+    let choices = reports(cluster, 0, "the birth record names").await?;
+    cluster.cx.note(installation.doctor_says("patch configmap", 30).await?);
+    ensure!(choices.matches("patch configmap").count() == 2, "{choices}");
+    ensure!(choices.matches("has reached revision").count() == 2, "{choices}");
+    Ok(choices)
 }
 
-async fn waiting_one_is_chosen(cx: &Ctx) -> Result<()> {
-    let installation = Installation::by_operator(cx)?;
-    let Installation { cluster, plugin, .. } = &installation;
-    split(&installation).await?;
-    for container in ["agent", "etcd"] {
-        cx.fault(&format!("kill {} {container}", cluster.path(2))).await?;
-    }
-    let choices = reports(cluster, 2, "patch configmap").await?;
+async fn go_back(installation: &Installation<'_>) -> Result<()> {
+    let Installation { cluster, plugin, .. } = installation;
+    let mixed = split(installation).await?;
+    let choices = recorded_one_returns(installation, "kill").await?;
     // By then no agent has another reason to read the birth record.
     tokio::time::sleep(secs(45)).await;
-    let waiting = format!(r#""clusterID":"{}""#, cluster.birth().await?["clusterID"]);
-    plugin.follow(&choices, &waiting).await?;
+    let present = format!(r#""clusterID":"{}""#, mixed.present);
+    plugin.follow(&choices, &present).await?;
     until("the serving cluster to stop", secs(20), async || {
-        let pods = cluster.list_pods().await?;
-        ensure!(!pods[0].ready && !pods[1].ready, "{pods:?}");
+        ensure!(!cluster.pod(2).await?.ready, "seat 2 is ready");
         Ok(())
     })
     .await?;
     cluster.converged(3, secs(120)).await?;
     installation.is_healthy().await?;
-    cluster.check_data("earlier").await
+    cluster.check_data("present").await
 }
 
 async fn both_serve(cx: &Ctx) -> Result<()> {
     let installation = Installation::by_operator(cx)?;
-    let (cluster, mixed) = (&installation.cluster, split(&installation).await?);
-    for container in ["agent", "etcd"] {
-        cx.fault(&format!("cont {} {container}", cluster.path(2))).await?;
-    }
-    let only_recorded = async || are_ready(cluster, [false, false, true]).await;
-    until("only seat 2 to be ready", secs(45), only_recorded).await?;
+    let Installation { cluster, plugin, .. } = &installation;
+    split(&installation).await?;
+    recorded_one_returns(&installation, "cont").await?;
     cx.kubectl.run_line("delete pod demo-0 demo-1 demo-2").await?;
-    holds("one cluster at most to be ready", secs(40), async || {
-        let ready = Vec::from_iter(cluster.list_pods().await?.into_iter().filter(|pod| pod.ready));
-        let has_recorded = ready.iter().any(|pod| pod.seat() == Some(2));
-        ensure!(!has_recorded || ready.len() == 1, "{ready:?}");
+    holds("only the recorded cluster to be ready", secs(40), async || {
+        let pods = cluster.list_pods().await?;
+        ensure!(pods.iter().all(|pod| !pod.ready || pod.seat() == Some(2)), "{pods:?}");
         Ok(())
     })
     .await?;
-    let waiting = if cluster.pod(2).await?.ready { 0 } else { 2 };
-    continue_with_present(&installation, waiting, &mixed).await
-}
-
-/// Runs the command for the present cluster from the message of a `waiting` seat.
-async fn continue_with_present(installation: &Installation<'_>, waiting: u32, mixed: &Mixed) -> Result<()> {
-    let Installation { cluster, plugin, .. } = installation;
-    let choices = reports(cluster, waiting, "patch configmap").await?;
-    cluster.cx.note(installation.doctor_says("patch configmap", 30).await?);
-    ensure!(choices.matches("patch configmap").count() == 2, "{choices}");
-    plugin
-        .follow(&choices, &format!(r#""clusterID":"{}""#, mixed.present))
-        .await?;
+    let said = installation.doctor_says("patch configmap", 30).await?;
+    plugin.follow_first(&said).await?;
     cluster.converged(3, secs(120)).await?;
     installation.is_healthy().await?;
-    cluster.check_data("present").await
+    cluster.check_data("earlier").await
 }
