@@ -366,6 +366,9 @@ pub(crate) struct ListArguments {
     /// Output format; json requires NAMESPACE/NAME
     #[arg(long, value_enum, default_value = "table", requires_if("json", "cluster"))]
     pub(crate) output: ListOutput,
+    /// Print nothing, but write the newest snapshots of NAMESPACE/NAME to this file, for the operator
+    #[arg(long, value_name = "FILE", requires = "cluster", conflicts_with = "output")]
+    pub(crate) result: Option<PathBuf>,
 }
 
 /// The forms in which `list` prints.

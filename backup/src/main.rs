@@ -108,6 +108,10 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
             Ok(())
         }
         BackupCommand::List(arguments) => {
+            if let Some(file) = &arguments.result {
+                let newest = unless(&shutdown, commands::list::newest(&arguments, patience)).await;
+                return conclude(file, newest.map(BackupResult::Listed));
+            }
             let table = unless(&shutdown, commands::list::run(&arguments, patience)).await?;
             // A broken pipe is not a failure.
             _ = io::stdout().write_all(table.as_bytes());

@@ -236,6 +236,8 @@ auth:
 disasterRecovery:
   # Saves snapshots on a schedule, to url or pvc.existingClaim.
   enabled: false
+  # Lets a new cluster start empty without a check of the store. Otherwise it waits if the store has data of this namespace and name.
+  startEmpty: false
   # A bucket with an optional prefix: s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or az://CONTAINER/PREFIX.
   url: ""
   # A Secret with the bucket's credentials and settings, such as AWS_ACCESS_KEY_ID and AWS_ENDPOINT.

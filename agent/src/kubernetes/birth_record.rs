@@ -418,6 +418,7 @@ fn seen(record: &BirthRecord, uid: Option<&str>, namespace: &str, now: Timestamp
         },
         snapshot: record.snapshot.clone(),
         restore: record.restore.clone(),
+        checks_store: record.unlisted().next().is_some() && record.starts_empty_unasked(),
         recover: record.recover.clone(),
         predecessors: record.predecessors.iter().map(|id| ClusterId(id.0)).collect(),
         begun: record.begun,

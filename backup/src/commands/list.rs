@@ -8,6 +8,7 @@ use muster_api::protocol::backup_result::SavedSnapshot;
 
 use crate::cli::{ListArguments, ListOutput};
 use crate::error::BackupError;
+use crate::restore::own_snapshots;
 use crate::store::SnapshotStore;
 
 /// Runs the command and returns its output.
@@ -44,4 +45,17 @@ pub(crate) async fn run(arguments: &ListArguments, patience: Duration) -> Result
         }
     }
     Ok(parts.join("\n"))
+}
+
+/// The newest snapshot of each of the last two etcd clusters under the name. One of them may be the present cluster.
+///
+/// # Errors
+/// The store cannot be listed.
+pub(crate) async fn newest(arguments: &ListArguments, patience: Duration) -> Result<Vec<SavedSnapshot>, BackupError> {
+    let cluster = arguments.cluster.as_deref().unwrap_or_default();
+    let mut snapshots = own_snapshots::list(&arguments.store, cluster, patience).await?;
+    snapshots.reverse();
+    snapshots.dedup_by_key(|snapshot| snapshot.cluster_id);
+    snapshots.truncate(2);
+    Ok(snapshots)
 }

@@ -1,11 +1,11 @@
 //! `restore`: uploads a saved snapshot to the seat that bootstraps a new cluster from it.
 //!
 //! ```text
-//!   GET   200 it waits for a snapshot   409 not yet   410 the cluster is formed
+//!   GET   200 it waits for a snapshot   409 not yet   410 the cluster is formed   428 it needs a listing
 //!   PUT   200 it has the snapshot       400 it rejects this one
 //! ```
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use http_body_util::BodyExt as _;
 use http_body_util::channel::Channel;
@@ -53,7 +53,7 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
     let seat = FoundingSeat::for_upload(arguments, None)?;
     if !arguments.users_from.is_empty() || arguments.pinned.own_listed {
         // Wait first, so that the users are current, and the list has its full time to arrive, however long the seat takes.
-        wait_for(&seat, patience).await?;
+        wait_for(&seat, arguments, patience).await?;
     }
     let snapshot = prepare(&store, arguments, patience).await?;
     pin::check(&store, arguments, &snapshot.source(), patience).await?;
@@ -72,7 +72,7 @@ pub(crate) async fn run(arguments: &RestoreArguments, patience: Duration) -> Res
     headers.extend(snapshot.size().map(|size| ("content-length", size.to_string())));
     let mut left = MORE_ATTEMPTS;
     loop {
-        wait_for(&seat, patience).await?;
+        wait_for(&seat, arguments, patience).await?;
         match upload(&seat, &store, &snapshot, &headers, arguments, patience).await {
             Ok(()) => {
                 tracing::info!("the agent has accepted snapshot {key}");
@@ -110,7 +110,7 @@ pub(crate) async fn is_needed(arguments: &RestoreArguments, patience: Duration) 
         }
     };
     tokio::select! {
-        asked = wait_for(&seat, patience) => asked.map(|()| true),
+        asked = wait_for(&seat, arguments, patience) => asked.map(|()| true),
         () = votes => Ok(false),
     }
 }
@@ -121,13 +121,17 @@ pub(crate) async fn is_needed(arguments: &RestoreArguments, patience: Duration) 
 /// A setting cannot be used.
 pub(crate) async fn list_only(arguments: &RestoreArguments, patience: Duration) -> Result<(), BackupError> {
     while is_needed(arguments, patience).await? {
-        if let Err(error) = own_snapshots::send(arguments, patience).await {
-            tracing::warn!("{error}");
-        }
+        send_list(arguments, patience).await;
         // The agent forgets the list when it restarts.
         tokio::time::sleep(LIST_INTERVAL).await;
     }
     Ok(())
+}
+
+async fn send_list(arguments: &RestoreArguments, patience: Duration) {
+    if let Err(error) = own_snapshots::send(arguments, patience).await {
+        tracing::warn!("{error}");
+    }
 }
 
 async fn get(seat: &FoundingSeat, patience: Duration) -> Result<(StatusCode, String), Broken> {
@@ -164,13 +168,22 @@ async fn highest_stored_revision(store: &SnapshotStore, key: &str) -> Option<i64
     history.catalog().highest_revision()
 }
 
-/// Waits until the seat is ready for a snapshot.
-async fn wait_for(seat: &FoundingSeat, patience: Duration) -> Result<(), BackupError> {
+/// Waits until the seat is ready for a snapshot. A seat that would start empty gets the list of the cluster's own snapshots meanwhile.
+async fn wait_for(seat: &FoundingSeat, arguments: &RestoreArguments, patience: Duration) -> Result<(), BackupError> {
+    let restores_own_data = arguments.choice.latest_of.is_some() && arguments.pinned.own_name.is_none();
+    let mut next_list = Instant::now();
     let mut logged = String::new();
     loop {
         let why = match get(seat, patience).await {
             Ok((StatusCode::OK, _)) => return Ok(()),
             Ok((StatusCode::GONE, message)) => return Err(not_accepted(&message)),
+            Ok((StatusCode::PRECONDITION_REQUIRED, message)) if restores_own_data => {
+                if Instant::now() >= next_list {
+                    send_list(arguments, patience).await;
+                    next_list = Instant::now() + LIST_INTERVAL;
+                }
+                message
+            }
             Ok((status, message)) => format!("{status}: {message}"),
             Err(Broken(why)) => why,
         };

@@ -1,8 +1,9 @@
-//! Finds the snapshots that were saved under the name of the cluster that is being restored.
+//! Finds the snapshots that were saved under the name of a cluster that is being restored, or is about to start empty.
 //!
 //! They may be in another store than the source. A pod cannot mount PVCs of two zones, and has one identity. So a second Job may
 //! list that store, and leave the list with the founder's agent. If it cannot, it leaves the cause instead.
 
+use std::path::Path;
 use std::time::Duration;
 
 use hyper::{Method, StatusCode};
@@ -72,10 +73,24 @@ pub(super) async fn read(
     Ok(catalog)
 }
 
-async fn list(store: &StoreArguments, own: &str, patience: Duration) -> Result<Vec<SavedSnapshot>, BackupError> {
+/// The snapshots of the cluster `own`, the oldest first.
+///
+/// # Errors
+/// The store cannot be listed, or has snapshots of which none can be read.
+pub(crate) async fn list(
+    store: &StoreArguments,
+    own: &str,
+    patience: Duration,
+) -> Result<Vec<SavedSnapshot>, BackupError> {
     let store = SnapshotStore::open(store, patience)?;
     store.check_newest_is_online(own).await?;
-    store.entries(Some(own)).await
+    let snapshots = store.entries(Some(own)).await?;
+    if snapshots.is_empty()
+        && let Some(key) = store.keys(Some(own)).await?.into_keys().next_back()
+    {
+        return Ok(vec![store.entry(&key).await?]);
+    }
+    Ok(snapshots)
 }
 
 async fn in_second_store(
@@ -110,13 +125,25 @@ async fn in_second_store(
 /// The store cannot be listed, or the agent does not take the list.
 pub(crate) async fn send(arguments: &RestoreArguments, patience: Duration) -> Result<(), BackupError> {
     let own = arguments.choice.latest_of.as_deref().unwrap_or_default();
-    let listed = list(&arguments.store, own, patience).await;
+    let listed = match &arguments.store.settings {
+        // The etcd chart's Job starts without the Secret, so that it can report this.
+        Some(folder) if !has_settings(folder) => Err(BackupError::setting(
+            "the store's Secret does not exist, or has no keys; a new one reaches the Job within 2 min",
+        )),
+        _ => list(&arguments.store, own, patience).await,
+    };
     let body = match &listed {
         Ok(all) => serde_json::to_string(&all[all.len().saturating_sub(MOST_LISTED)..]),
         Err(error) => serde_json::to_string(&error.to_failure()),
     };
     let sent = ask_agent(arguments, Method::POST, body.unwrap_or_default(), patience).await;
     listed.and(sent).map(drop)
+}
+
+/// Whether the folder has a file besides the kubelet's own, which are hidden.
+fn has_settings(folder: &Path) -> bool {
+    let mut files = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    files.any(|file| !file.file_name().as_encoded_bytes().starts_with(b"."))
 }
 
 async fn ask_agent(

@@ -229,7 +229,7 @@ impl SnapshotStore {
     }
 
     /// Lists the keys that have an entry, with its file. The oldest of each cluster comes first.
-    pub(super) async fn keys(&self, cluster: Option<&str>) -> Result<BTreeMap<String, ObjectMeta>, BackupError> {
+    pub(crate) async fn keys(&self, cluster: Option<&str>) -> Result<BTreeMap<String, ObjectMeta>, BackupError> {
         let files = self.files(cluster).await.map_err(refusal("cannot list the store"))?;
         let keyed = |file: ObjectMeta| {
             let (key, _) = split(&file.location).filter(|(key, end)| *end == ENTRY && is_own(key))?;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muster_api::Reason;
-use muster_api::protocol::backup_result::BackupResult;
+use muster_api::protocol::backup_result::{BackupResult, SavedSnapshot};
 use muster_http::credentials::server_config;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use tokio_rustls::TlsAcceptor;
@@ -30,6 +30,37 @@ async fn the_seat_is_waited_for_and_gets_the_snapshot_after_a_setback() {
     assert_eq!(world.result(), BackupResult::HandedIn(saved));
     let talk = seat.talk.lock().unwrap();
     assert!(talk.whole.last() == Some(&data));
+}
+
+#[tokio::test]
+async fn a_seat_that_would_start_empty_gets_the_list_and_then_the_snapshot_that_it_asks_for() {
+    let world = World::new();
+    world.set("AWS_REGION", "any");
+    let saved = world.save(&member(snapshot(2)).start().await, &[]).await;
+    let seat = Seat::start(&[(428, "it needs a listing")], &[], None).await;
+    world.run(&restore(&seat.url)).await.unwrap();
+    let talk = seat.talk.lock().unwrap();
+    let listed: Vec<SavedSnapshot> = serde_json::from_slice(talk.own_snapshots.as_ref().unwrap()).unwrap();
+    assert_eq!(Vec::from_iter(listed.iter().map(|found| &found.key)), [&saved.key]);
+    assert_eq!(talk.whole.len(), 1);
+}
+
+#[tokio::test]
+async fn the_listing_for_the_operator_has_only_the_newest_snapshot_of_that_name() {
+    let world = World::new();
+    let file = world.path("result").display().to_string();
+    let endpoint = member(snapshot(2)).start().await;
+    world.save(&endpoint, &[]).await;
+    // Keys have whole seconds.
+    tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+    let newest = world.save(&endpoint, &[]).await;
+    for (cluster, expected) in [(CLUSTER, vec![newest.key]), ("other/name", Vec::new())] {
+        world.run(&["list", cluster, "--result", &file]).await.unwrap();
+        let BackupResult::Listed(found) = world.result() else {
+            panic!("{:?}", world.result());
+        };
+        assert_eq!(Vec::from_iter(found.into_iter().map(|found| found.key)), expected);
+    }
 }
 
 #[tokio::test]

@@ -32,6 +32,29 @@ pub(crate) fn start_over(me: &Me, cluster: ClusterId, restore: Option<&str>) -> 
     format!("{aim}: {}", abandon(me, cluster))
 }
 
+/// The choices for a new cluster of the etcd chart whose store has data of the `earlier` one. The chart's Job restores on request.
+pub(crate) fn restore_or_start_empty(me: &Me, earlier: ClusterId) -> String {
+    format!(
+        "to restore the newest data, run `{}`, or set startFromSnapshot.enabled; to start empty instead, run `{}`",
+        patch_record(me, "\"snapshot\":\"the newest backup\""),
+        abandon(me, earlier)
+    )
+}
+
+/// The etcd chart's setting for an empty start without a listing.
+pub(crate) fn skip_listing() -> &'static str {
+    "empty and unchecked with disasterRecovery.startEmpty=true"
+}
+
+/// Where to find out why no listing arrives.
+pub(crate) fn inspect_listing(me: &Me) -> String {
+    format!(
+        "see `{} describe pod --selector etcd.etcd.io/backup-of={}`, and if the etcd chart's Job has finished, delete it and upgrade",
+        kubectl(me),
+        me.cluster_name()
+    )
+}
+
 /// The choices for a volume of `cluster` that keeps the snapshot `restore` from being restored.
 pub(crate) fn restore_or_recover(me: &Me, cluster: ClusterId, restore: &str) -> String {
     format!(

@@ -120,7 +120,7 @@ reasons! {
     CertificatesLost: Condition OperatorEvent, Neutral, "A certificate is missing or has expired, and no CA that the pods trust can issue a new one.";
     ChangingPeerUrl: Seat, Neutral, "The member's peer URL is being updated.";
     ClockSkew: Condition OperatorEvent, Neutral, "The clock on a member's node differs from the API server's clock.";
-    ClusterLost: Seat AgentEvent Condition OperatorEvent, Neutral, "None of the wanted seats has a volume with the cluster's data.";
+    ClusterLost: Seat AgentEvent Condition OperatorEvent, Neutral, "None of the wanted seats has a volume with the cluster's data. A new cluster reports this if its store has backups of an earlier one.";
     ClusterNotRunning: Condition Backup, Neutral, "The EtcdCluster does not exist, or has no pods yet.";
     ContainerNotReady: Condition OperatorEvent, PodFault, "An added or injected container, or a readiness gate, keeps a pod from starting or from becoming ready.";
     CorruptData: Seat, SeatFault, "etcd cannot open the data on the volume.";
@@ -184,7 +184,7 @@ reasons! {
     NewCAPending: Condition OperatorEvent, Neutral, "A new CA is about to sign etcd's certificates; clients must trust it by the time in the message.";
     NoMemberAnswers: Seat Backup, Consequence, "No member of the cluster responds to a linearizable read.";
     NoQuorum: Seat AgentEvent, Consequence, "etcd has no leader because too few members are responding to form a quorum.";
-    NotRestored: Condition OperatorEvent, Neutral, "The cluster resumed from existing data, so it did not restore a snapshot or join an external cluster.";
+    NotRestored: Condition OperatorEvent, Neutral, "The cluster resumed from existing data, so it did not restore a snapshot or join an external cluster. Or it started empty, and a later schedule has found an earlier cluster's backups.";
     OOMKilled: Condition OperatorEvent Backup, PodFault, "A container was killed because it exceeded its memory limit.";
     OldCARetiring: Condition OperatorEvent, Neutral, "The old CA is about to be retired; clients need new certificates by the time in the message.";
     OlderDataPossible: Seat, SeatFault, "Bootstrap is on hold because data from an earlier cluster may still exist.";
@@ -211,7 +211,7 @@ reasons! {
     ReplacingMember: Seat, Neutral, "A member that lost its volume is being removed so that its seat can rejoin.";
     ReplacingVolume: Condition OperatorEvent, Fault, "A lost member was removed, and its PVC and pod are being deleted.";
     Rescuing: Condition OperatorEvent, Neutral, "Quorum is lost, and the StatefulSet is being scaled up to restore it.";
-    RestoreHeldUp: Condition OperatorEvent, NeedsUser, "The snapshot to bootstrap the cluster from has not arrived; the message gives the cause.";
+    RestoreHeldUp: Condition OperatorEvent, NeedsUser, "The snapshot to bootstrap the cluster from has not arrived, or its store cannot be listed before an empty start; the message gives the cause.";
     Restored: OperatorEvent, Neutral, "The cluster started from a snapshot or from the data on a volume. As a warning, it says that later data may exist.";
     Restoring: Seat, Neutral, "The etcd data directory is being restored from a snapshot.";
     Resumed: AgentEvent, Neutral, "The member is serving again from the data on its volume.";
@@ -281,7 +281,7 @@ reasons! {
     WaitingForVolume: Seat, SeatFault, "The cluster bootstraps from existing volumes, but none of them has data.";
     Waking: Condition OperatorEvent, Neutral, "The cluster is resuming from hibernation, and its pods are being re-created.";
     WritingBirthRecord: Seat, Neutral, "The agent is marking the cluster as formed in the birth record.";
-    WrongCluster: Seat, Neutral, "The volume, the birth record, or an endpoint in the spec belongs to a different etcd cluster.";
+    WrongCluster: Seat, Neutral, "The volume, the birth record, or an endpoint in the spec belongs to a different etcd cluster, or the volume is a restored copy.";
 }
 
 impl fmt::Display for Reason {

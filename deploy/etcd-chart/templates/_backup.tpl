@@ -1,6 +1,7 @@
 {{/*
 The template of a pod that runs muster-backup, as YAML. Takes a map with the root context, the command, its further arguments,
 and the store as a url or as a claim with a subPath. A restore adds environment variables, the file that it names or else scratch space, and the cluster's own store if that is on the same PVC.
+With lists, the pod starts without the store's Secret, so that it can report that.
 */}}
 {{- define "muster-etcd.backupPod" -}}
 {{- $root := .root }}
@@ -79,7 +80,7 @@ spec:
     - {name: scratch, emptyDir: {}}
     {{- end }}
     {{- range $folder, $secret := $secrets }}
-    - {name: {{ $folder }}, secret: {secretName: {{ quote $secret }}}}
+    - {name: {{ $folder }}, secret: {secretName: {{ quote $secret }}{{ if and $.lists (eq $folder "store") }}, optional: true{{ end }}}}
     {{- end }}
 {{- end }}
 
@@ -115,6 +116,15 @@ The store of the scheduled snapshots, as JSON for muster-etcd.backupPod.
 */}}
 {{- define "muster-etcd.store" -}}
 {{- with .Values.disasterRecovery }}{{ dict "url" .url "claim" .pvc.existingClaim "subPath" .pvc.subPath | toJson }}{{ end }}
+{{- end }}
+
+{{/*
+Whether a new cluster would start empty, and first has its own store listed. It is empty if not.
+*/}}
+{{- define "muster-etcd.checksStore" -}}
+{{- with .Values }}
+{{- if and .disasterRecovery.enabled (not (or .disasterRecovery.startEmpty .startFromSnapshot.enabled .adoptVolumes)) }}true{{ end }}
+{{- end }}
 {{- end }}
 
 {{/*
@@ -163,7 +173,7 @@ WARNING: VALUES.startFromSnapshot names a snapshot, but a new cluster starts emp
 WARNING: VALUES.startFromSnapshot names a fixed source. Once the cluster is ready, {{ if or $store.url $store.claim }}keep only enabled there, so that the next restore takes the latest snapshot{{ else }}remove startFromSnapshot, or a reinstall restores the same data again{{ end }}.{{ if $start.existingClaim }} Do so before you delete the PVC in existingClaim, or the restore Job of a later upgrade stays Pending.{{ end }}
 {{- end }}
 {{- /* A misspelled key would choose another snapshot or schedule. */}}
-{{- range $group, $known := dict "disasterRecovery" "url existingSecret image pvc cronjob" "startFromSnapshot" "existingClaim snapshotFilename latestOf" }}
+{{- range $group, $known := dict "disasterRecovery" "url existingSecret image pvc cronjob startEmpty" "startFromSnapshot" "existingClaim snapshotFilename latestOf" }}
 {{- range $key, $value := ternary (omit (get $.Values $group) "enabled") dict (get $.Values $group).enabled }}
 {{- if and $value (not (has $key (splitList " " $known))) }}
 REFUSED: VALUES.{{ $group }} has no value {{ $key }}, only {{ replace " " ", " $known }}. Correct it, or set VALUES.{{ $group }}.{{ $key }}=null
@@ -172,7 +182,7 @@ REFUSED: VALUES.{{ $group }} has no value {{ $key }}, only {{ replace " " ", " $
 {{- end }}
 {{- if $saving.enabled }}
 {{- if not $start.enabled }}
-WARNING: VALUES.disasterRecovery only saves snapshots. After a lost quorum, run kubectl muster recover; to restore a snapshot, install with startFromSnapshot.
+WARNING: VALUES.disasterRecovery restores no snapshot by itself. After a lost quorum, run kubectl muster recover. {{ if $saving.startEmpty }}With startEmpty, a new cluster starts empty whatever the store has.{{ else }}A new cluster waits if the store has data of this name, and kubectl muster why has the commands.{{ end }}
 {{- end }}
 {{- if not (regexMatch "^[1-9][0-9]*$" (include "muster-etcd.text" $saving.cronjob.snapshotHistoryLimit)) }}
 REFUSED: VALUES.disasterRecovery.cronjob.snapshotHistoryLimit must be 1 or more. For example, set VALUES.disasterRecovery.cronjob.snapshotHistoryLimit=48

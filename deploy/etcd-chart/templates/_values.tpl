@@ -65,6 +65,7 @@ Gives quoted switches and IDs, and unquoted passwords and node labels, their pro
 {{- range list .disasterRecovery .startFromSnapshot }}
 {{- $_ := set . "enabled" (eq (include "muster-etcd.switch" .enabled) "on") }}
 {{- end }}
+{{- $_ := set .disasterRecovery "startEmpty" (eq (include "muster-etcd.switch" .disasterRecovery.startEmpty) "on") }}
 {{- range $field, $value := pick .auth.rbac "rootPassword" "previousRootPassword" }}
 {{- $_ := set $.auth.rbac $field (include "muster-etcd.text" ($value | default "")) }}
 {{- end }}

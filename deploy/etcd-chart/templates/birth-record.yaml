@@ -7,5 +7,6 @@ createdBy keeps the field data in every revision: Helm would otherwise remove al
 {{- $_ := set $record "data" (dict "createdBy" "muster-etcd") }}
 {{- if .Values.adoptVolumes }}{{ $_ := set $record.data "adopts" "true" }}{{ end }}
 {{- if .Values.startFromSnapshot.enabled }}{{ $_ := set $record.data "restore" "startFromSnapshot" }}{{ end }}
+{{- if include "muster-etcd.checksStore" . }}{{ $_ := set $record.data "unlisted" "disasterRecovery" }}{{ end }}
 {{- if .Values.persistence.enabled }}{{ $_ := set $record.metadata "annotations" (dict "helm.sh/resource-policy" "keep") }}{{ end }}
 {{- include "muster-etcd.document" (list . $record) }}

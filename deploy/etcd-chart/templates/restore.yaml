@@ -40,3 +40,16 @@ with --wait a hook would run only once the members are ready.
 {{- end }}
 {{- include "muster-etcd.restoreJob" $job }}
 {{- end }}
+
+{{- /*
+A cluster that would start empty gets the list of its own snapshots from this Job, and the newest data if an administrator asks for it.
+The Job ends as soon as the first member votes. Only Helm itself can see that it is not needed.
+*/}}
+{{- if and (include "muster-etcd.checksStore" .) (int .Values.replicaCount) }}
+{{- $name := include "muster-etcd.name" . }}
+{{- $record := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-birth") }}
+{{- if ne (dig "data" "phase" "" $record) "formed" }}
+{{- $job := dict "root" . "purpose" "compare" "arguments" (list (print "--latest-of=$(POD_NAMESPACE)/" $name)) "scratch" true "lists" true }}
+{{- include "muster-etcd.restoreJob" (set $job "store" (include "muster-etcd.store" . | fromJson)) }}
+{{- end }}
+{{- end }}

@@ -10,7 +10,7 @@
 //!   desired                none     DesiredCluster
 //!   plan                   none     Plan
 //!   build                  none     Prepared
-//!   writes                 writes   the objects, healing, an eviction, the restore Job, the status, the clean-up
+//!   writes                 writes   the objects, healing, an eviction, the restore and list Jobs, the status, the clean-up
 //! ```
 //!
 //! A reconciliation that stops early, and that of a paused cluster, ends in [`stop`] instead.
@@ -38,6 +38,7 @@ use crate::pki::CertificateState;
 use crate::runtime::retry::{LONGEST, Next};
 
 mod healing;
+mod own_stores;
 mod restore;
 mod rollback;
 mod stop;

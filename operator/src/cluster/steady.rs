@@ -18,6 +18,7 @@ use crate::cluster::build::prepared::prepare;
 use crate::cluster::cache::CachedCluster;
 use crate::cluster::desired::users::UserState;
 use crate::cluster::desired::{DesiredCluster, ExistingData, PodDefaults, Prerequisites, certificates};
+use crate::cluster::observe::birth_record::with_unlisted;
 use crate::cluster::observe::{ObservedCluster, format_v1};
 use crate::cluster::plan::cleanup::CleanupPlan;
 use crate::cluster::plan::pvc_expansion::ExpansionPlan;
@@ -60,8 +61,8 @@ pub(crate) fn is_steady(
         revision: None,
         obstacles: BTreeMap::new(),
     };
-    let has_work =
-        !RetainPlan::plan(&observed).is_empty() || rollback::is_open(&observed) || observed.has_stale_tokens();
+    let has_jobs = rollback::is_open(&observed) || with_unlisted(observed.record.as_ref()).is_some();
+    let has_work = !RetainPlan::plan(&observed).is_empty() || has_jobs || observed.has_stale_tokens();
     !has_work && follows_spec(&observed, cached.dependents, user_state, defaults, now)
 }
 

@@ -67,6 +67,11 @@ impl ReconcileError {
         }
     }
 
+    /// Whether the API server does not know the object or its kind.
+    pub(crate) fn is_not_found(&self) -> bool {
+        self.api_status().is_some_and(|status| status.code == 404)
+    }
+
     /// Whether a write conflicted with a concurrent change. The controller retries a conflict at once.
     pub(crate) fn is_conflict(&self) -> bool {
         self.api_status().is_some_and(kube::core::Status::is_conflict)

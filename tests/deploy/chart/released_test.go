@@ -72,7 +72,7 @@ func TestReleasedValuesKeepTheirDefaults(t *testing.T) {
 var keptFields = map[string][]string{
 	"StatefulSet": {"spec.selector", "spec.serviceName", "spec.podManagementPolicy", "spec.volumeClaimTemplates", "spec.replicas"},
 	"Service":     {"spec.type", "spec.clusterIP", "spec.selector", "spec.ports"},
-	"ConfigMap":   {"data"},
+	"ConfigMap":   {"data.createdBy", "data.adopts", "data.restore"},
 	"Secret":      {"type", "data"},
 	"CronJob":     {"spec.schedule", "spec.jobTemplate.spec.template.spec.volumes"},
 	"RoleBinding": {"roleRef"},

@@ -68,3 +68,18 @@ func TestJobsFollowTheMembersOutOfAMeshButNotIntoOne(t *testing.T) {
 		}
 	}
 }
+
+func TestAClusterThatWouldStartEmptyListsItsStoreFirst(t *testing.T) {
+	for setting, lists := range map[string]bool{
+		"replicaCount=3":                  true,
+		"disasterRecovery.startEmpty=no":  true,
+		"disasterRecovery.startEmpty=yes": false,
+		"startFromSnapshot.enabled=true":  false,
+		"adoptVolumes=true":               false,
+		"disasterRecovery.enabled=false":  false,
+	} {
+		all := etcdObjects(t, append(strings.Fields(bucket), setting)...)
+		equal(t, "the record waits with "+setting, get(all["ConfigMap ns/shop-etcd-birth"], "data.unlisted") != nil, lists)
+		equal(t, "a Job with "+setting, all[restoreJob(all, "Job ns/shop-etcd-compare-")] != nil, lists)
+	}
+}

@@ -1,9 +1,9 @@
 //! Receives the snapshot that a new cluster is restored from. It is uploaded to the founder's agent, so the pods need
 //! no credentials for the backup store.
 //!
-//! `GET` says whether a snapshot is expected, and `PUT` uploads it. The port is open only while the founder waits, or
-//! while a seat stages the snapshot for a rollback. It demands what etcd's client port demands: with TLS one of the cluster's
-//! certificates, and otherwise root's password, if there is one.
+//! `GET` says whether a snapshot is expected, and `PUT` uploads it. The port is open only while the founder waits for a
+//! snapshot or for a listing of its store, or while a seat stages the snapshot for a rollback. It demands what etcd's client port demands:
+//! with TLS one of the cluster's certificates, and otherwise root's password, if there is one.
 
 use std::io;
 use std::net::SocketAddr;
@@ -104,8 +104,8 @@ impl TargetEtcd {
 /// The snapshot that is expected, and whom to notify.
 #[derive(Debug)]
 struct ExpectedSnapshot {
-    /// The path that the snapshot is written to.
-    file: PathBuf,
+    /// The path that the snapshot is written to. `None` if only a listing of the cluster's own store is expected.
+    file: Option<PathBuf>,
     etcd: TargetEtcd,
     /// Held by the upload that is being written.
     sender: Mutex<()>,
@@ -148,7 +148,7 @@ impl SnapshotUpload {
     pub(crate) async fn open(
         address: SocketAddr,
         certificates: Certificates,
-        file: PathBuf,
+        file: Option<PathBuf>,
         etcd: TargetEtcd,
         uploaded: Arc<Notify>,
     ) -> io::Result<Self> {
@@ -212,14 +212,18 @@ async fn serve_upload(stream: TcpStream, certificates: Certificates, expected: A
 
 async fn answer(request: Request<Incoming>, expected: &ExpectedSnapshot) -> (StatusCode, String) {
     let path = expected.etcd.rollback.as_deref().map(rollback::path);
-    match *request.method() {
+    match (request.method().clone(), &expected.file) {
         _ if path.is_some_and(|path| path != request.uri().path()) => (
             StatusCode::NOT_FOUND,
             "this seat waits for the snapshot of another rollback".to_owned(),
         ),
         _ if request.uri().path() == OWN_SNAPSHOTS_PATH => expected.own_snapshots.answer(request).await,
-        Method::GET => (StatusCode::OK, "waiting for a snapshot".to_owned()),
-        Method::PUT => match receive(request, expected).await {
+        (_, None) => (
+            StatusCode::PRECONDITION_REQUIRED,
+            "no restore is requested, and the cluster's own snapshots are to be listed".to_owned(),
+        ),
+        (Method::GET, _) => (StatusCode::OK, "waiting for a snapshot".to_owned()),
+        (Method::PUT, Some(file)) => match receive(request, file, expected).await {
             Ok(bytes) => {
                 tracing::info!(bytes, "received a snapshot");
                 expected.uploaded.notify_one();
@@ -251,21 +255,26 @@ fn code(error: &UploadError) -> StatusCode {
 }
 
 /// Writes the body to a temporary file, and renames that once it is complete.
-async fn receive(request: Request<Incoming>, expected: &ExpectedSnapshot) -> Result<u64, UploadError> {
+async fn receive(request: Request<Incoming>, target: &Path, expected: &ExpectedSnapshot) -> Result<u64, UploadError> {
     let _only = expected.sender.try_lock().map_err(|_| UploadError::Busy)?;
     let part = match expected.etcd.rollback {
         // An upload to an earlier listener may still be under way.
-        Some(_) => expected
-            .file
-            .with_extension(format!("{:x}.part", rand::random::<u32>())),
-        None => expected.file.with_extension("part"),
+        Some(_) => target.with_extension(format!("{:x}.part", rand::random::<u32>())),
+        None => target.with_extension("part"),
     };
     let header = request
         .headers()
         .get(SOURCE_HEADER)
         .filter(|json| json.len() <= LONGEST_SOURCE);
     let source = header.and_then(|json| serde_json::from_slice(json.as_bytes()).ok());
-    let outcome = write(request.into_body(), &source.unwrap_or_default(), &part, expected).await;
+    let outcome = write(
+        request.into_body(),
+        &source.unwrap_or_default(),
+        &part,
+        target,
+        expected,
+    )
+    .await;
     if outcome.is_err() {
         // The partial file may be what filled the disk.
         _ = tokio::fs::remove_file(&part).await;
@@ -277,6 +286,7 @@ async fn write(
     mut body: Incoming,
     source: &SnapshotSource,
     part: &Path,
+    target: &Path,
     expected: &ExpectedSnapshot,
 ) -> Result<u64, UploadError> {
     let mut file = BufWriter::with_capacity(WRITE, File::create(part).await?);
@@ -319,13 +329,13 @@ async fn write(
     if !stages {
         set_password(part, &expected.etcd).await?;
     }
-    let mut described = File::create(source_file(&expected.file)).await?;
+    let mut described = File::create(source_file(target)).await?;
     described.write_all(source.to_header().as_bytes()).await?;
     described.flush().await?;
     described.sync_all().await?;
     file.get_ref().sync_all().await?;
-    tokio::fs::rename(part, &expected.file).await?;
-    if let Some(folder) = expected.file.parent() {
+    tokio::fs::rename(part, target).await?;
+    if let Some(folder) = target.parent() {
         File::open(folder).await?.sync_all().await?;
     }
     Ok(bytes)
@@ -350,8 +360,14 @@ async fn set_password(part: &Path, etcd: &TargetEtcd) -> Result<(), UploadError>
 }
 
 impl Executor {
-    /// Keeps the upload port open while the founder waits for a snapshot, or this seat stages one.
-    pub(crate) async fn await_snapshot(&mut self, member: &LocalMember, decision: &Decision) {
+    /// Keeps the upload port open while the founder waits for a snapshot or a listing, or this seat stages a snapshot.
+    pub(crate) async fn await_snapshot(&mut self, member: &mut LocalMember, decision: &Decision) {
+        let listed = self.upload.as_ref().filter(|upload| upload.expected.file.is_none());
+        if let Some(listing) = listed.and_then(|upload| upload.expected.own_snapshots.listing()) {
+            member.observed.own_store = Some(listing);
+        }
+        // The operator lists the stores itself.
+        let lists = member.observed.awaits_listing() && self.ctx.workload.is_of_chart();
         let rollback = member.observed.stages(self.ctx.now());
         let file = match rollback {
             Some(id) => member.volume.as_ref().map(|volume| volume.staged_snapshot(id)),
@@ -359,10 +375,12 @@ impl Executor {
         };
         let starts = decision.actions.iter().any(|action| matches!(action, Action::Start(_)));
         let uploaded = rollback.is_none() && (starts || member.observed.disk.snapshot.is_some());
+        let file = if lists { None } else { file };
+        let is_wanted = lists || file.is_some();
         self.upload
-            .take_if(|upload| uploaded || Some(&upload.expected.file) != file.as_ref());
-        let waits = rollback.is_some() || decision.reason == Some(Reason::WaitingForSnapshot);
-        let (Some(file), Some(volume)) = (file.filter(|_| waits && self.upload.is_none()), &member.volume) else {
+            .take_if(|upload| uploaded || !is_wanted || upload.expected.file != file);
+        let waits = lists || rollback.is_some() || decision.reason == Some(Reason::WaitingForSnapshot);
+        let (true, None, Some(volume)) = (is_wanted && waits, &self.upload, &member.volume) else {
             return;
         };
         // Delete older snapshots to free space for this one.

@@ -244,7 +244,7 @@ pub struct EtcdClusterSpec {
 
     /// Source of a new cluster's initial data. Immutable, except for join.retire and
     /// restore.job. You can remove it once status.bootstrapped is true. Default: the
-    /// cluster starts empty.
+    /// cluster starts empty, unless it finds its own backups.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bootstrap: Option<Bootstrap>,
 }

@@ -30,6 +30,8 @@ pub enum BackupResult {
     ResolvedPoint(RestorePoint),
     /// The agent has a snapshot that was built for it, with `--until` or `--users-from`. It got this description too.
     Replayed(SnapshotSource),
+    /// The newest snapshot of each of the last etcd clusters that were saved under one name, the newest first.
+    Listed(Vec<SavedSnapshot>),
     /// The run failed, and left nothing behind that looks like a complete snapshot.
     Failed(BackupFailure),
 }
@@ -80,6 +82,18 @@ pub struct SavedSnapshot {
     /// Keys of older snapshots that retention has deleted in this run; the first ones, if there are many.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pruned: Vec<String>,
+}
+
+impl SavedSnapshot {
+    /// Says what a store with this newest snapshot has.
+    #[must_use]
+    pub fn as_finding(&self) -> String {
+        let Self { key, taken_at, .. } = self;
+        format!(
+            "data of the earlier cluster {} (its newest snapshot is {key}, taken at {taken_at})",
+            self.cluster_id
+        )
+    }
 }
 
 impl From<&SavedSnapshot> for SnapshotSource {

@@ -152,6 +152,9 @@ pub const UPGRADE_WITHOUT_BACKUP: &str = "etcd.etcd.io/upgrade-without-backup";
 /// Annotation of an EtcdCluster: the key of the newest snapshot, in place of which `spec.bootstrap.restore` may be restored again.
 pub const RESTORE_INSTEAD_OF: &str = "etcd.etcd.io/restore-instead-of";
 
+/// Annotation of an EtcdCluster: `true` if it may start empty without a check of its schedules' stores for an earlier cluster's data.
+pub const START_EMPTY: &str = "etcd.etcd.io/start-empty";
+
 /// The longest cluster name whose pods and labels are valid: the label
 /// `controller-revision-hash` is the name plus eleven characters, of 63.
 pub const MAX_NAME_LENGTH: usize = 52;
@@ -289,6 +292,11 @@ impl Names {
     /// The Job that lists the cluster's own snapshots for the restore Job, if they are in another store.
     pub fn compare_job(&self) -> String {
         format!("{}-compare", self.cluster)
+    }
+
+    /// The Job that lists the cluster's own snapshots before it starts empty.
+    pub fn list_job(&self) -> String {
+        format!("{}-list", self.cluster)
     }
 
     /// The pod of a seat, which is also the name of its etcd member.

@@ -184,6 +184,7 @@ impl View {
             lacks_password: false,
             record_overwritten: false,
             awaits_permissions: false,
+            own_store: None,
             deletion: self.deletion(pools),
             restart: None,
             awaits_rollout: false,

@@ -15,6 +15,7 @@
 //! - Seat 0 claims only if no older data can exist. Neither the EtcdCluster's status nor its own volume may know of a
 //!   cluster that was not abandoned, and no other pod may report data. In addition, either the record's creator attests
 //!   that there were no PVCs, or every other seat reports an empty volume.
+//! - No cluster starts empty while its [`own_store`] may have an earlier cluster's data.
 //!
 //! # Caveats
 //!
@@ -27,7 +28,7 @@ use muster_reasons::Reason;
 
 use crate::recovery::{self, etcdutl};
 use crate::starting::founder::{unread, wait, wait_for_founder, wait_to_bootstrap, wanted_to_bootstrap};
-use crate::starting::{bootstrap_claim, join, migration};
+use crate::starting::{bootstrap_claim, join, migration, own_store};
 use crate::timing::{REST_INTERVAL, RETRY_INTERVAL};
 use crate::types::{
     Action, Birth, BirthPhase, ClusterId, Draft, Freshness, Memory, Need, Observed, Phase, Seat, StartPlan, Time,
@@ -86,6 +87,7 @@ fn by_birth_record(observed: &Observed, memory: &mut Memory, now: Time) -> Resul
         }
         (BirthPhase::Claimed, Some((token, ..))) if observed.disk.join.is_none() => {
             recovery::may_bootstrap(observed, birth, now)?;
+            own_store::may_start(observed)?;
             if let Some(snapshot) = &birth.snapshot {
                 etcdutl::required(observed, snapshot)?;
             }
@@ -188,6 +190,7 @@ fn bootstrap(observed: &Observed, birth: &Birth, attested: bool, now: Time) -> R
     if !birth.joins.is_empty() {
         return migration::join_external(observed, birth, now);
     }
+    own_store::may_start(observed)?;
     Ok(Draft::act(
         Phase::Founding,
         Reason::Founding,

@@ -17,6 +17,7 @@ mod join;
 pub(crate) mod join_order;
 mod migration;
 mod origin;
+mod own_store;
 pub(crate) mod resume;
 
 use muster_reasons::Reason;

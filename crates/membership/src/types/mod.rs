@@ -18,7 +18,7 @@ pub use observed::{
     Absence, AgentReport, Birth, BirthPhase, Deletion, Difference, Disk, Endpoint, EtcdStatus, FailedStarts,
     FirstStart, Freshness, Identity, Launcher, LimitGap, Live, Me, Member, MemberList, Observed, Order, Peer,
     PlannedRestart, Preparation, Prepared, Provenance, Published, Reading, Repair, RestartPurpose, RestartStage,
-    Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Service, Stop, Unread, VersionGap,
-    Wanted, Workload,
+    Rollback, RollbackNotes, RollbackProgress, RollbackRequest, RollbackState, Service, Stop, StoreListing, Unread,
+    VersionGap, Wanted, Workload,
 };
 pub use rollback_step::RollbackStep;

@@ -23,7 +23,8 @@
 //! replicas: 3                                                   the StatefulSet's, only for messages
 //! record: none | unclaimed | claimed c1 | formed c1, and: attested, by 0/v0, by 0/none, abandoned c1, from elsewhere,
 //!         joins old-0 (an external member's URL), from some words (a snapshot), recover o1 (a request), after c1 (a predecessor),
-//!         copied | unmarked (by its UID)
+//!         copied | unmarked (by its UID), checks store
+//! store: empty | holds c1 | fails some words                    the listing of the cluster's own store
 //! permissions: awaited | given                                  of a service account that is new to the volume
 //! status: none | c1                                             the cluster ID in the EtcdCluster's status
 //! published: none | a1 c1: 0 a0, 1 a1 | nothing                  the leader and the members in the EtcdCluster's status
@@ -166,6 +167,7 @@ impl Scene {
             "password" => o.lacks_password = value == "unusable",
             "watched record" => o.record_overwritten = value == "overwritten",
             "permissions" => o.awaits_permissions = value == "awaited",
+            "store" => o.own_store = parse::store_listing(value)?,
             "retires" => o.retires = value == "yes",
             "voters" => o.voters_since = Some(since(value, self.now)?),
             "unchanged" => o.view_since = Some(since(value, self.now)?),

@@ -165,6 +165,7 @@ pub(super) fn record(value: &str) -> Result<Option<Birth>, String> {
             }
             ("copied", _) => birth.provenance = Provenance::Copied,
             ("unmarked", _) => birth.provenance = Provenance::Unmarked,
+            ("checks", "store") => birth.checks_store = true,
             ("begun", _) => birth.begun = true,
             ("adopts", _) => birth.adopts = true,
             ("joins", url) => birth.joins.push(url.to_owned()),
@@ -175,6 +176,15 @@ pub(super) fn record(value: &str) -> Result<Option<Birth>, String> {
         }
     }
     Ok(Some(birth))
+}
+
+pub(super) fn store_listing(value: &str) -> Result<Option<StoreListing>, String> {
+    Ok(Some(match value.split_once(' ').unwrap_or((value, "")) {
+        ("empty", _) => StoreListing::Empty,
+        ("holds", cluster) => StoreListing::Holds(ClusterId(id(cluster)?), "a snapshot".into()),
+        ("fails", cause) => StoreListing::Failed(cause.into()),
+        _ => return Err(format!("a store is not `{value}`")),
+    }))
 }
 
 pub(super) fn status(value: &str) -> Result<EtcdStatus, String> {

@@ -295,6 +295,7 @@ fn decode_observed(bytes: &[u8]) -> Observed {
         disk_hangs: bytes.last().is_some_and(|byte| byte % 8 == 4),
         lacks_password: bytes.last().is_some_and(|byte| byte % 8 == 6),
         awaits_permissions: false,
+        own_store: None,
         record_overwritten: bytes.last().is_some_and(|byte| byte % 8 == 5),
         lacks_etcdutl: bytes.last().is_some_and(|byte| byte % 8 == 7),
         ..Observed::nothing_yet(me(seat), "t".into())

@@ -42,8 +42,9 @@ const DEADLINE_SECONDS: i64 = 6 * 3600;
 /// The number of retries of a backup.
 pub(super) const RETRIES: i32 = 3;
 
-/// The command that needs no certificate, as it only reads the store.
+/// The commands that need no certificate, as they only read the store.
 pub(super) const RESOLVE: &str = "resolve";
+pub(super) const LIST: &str = "list";
 
 /// The inputs of a Job that do not come from the user's spec.
 #[derive(Debug, Clone, Copy)]
@@ -154,7 +155,7 @@ impl JobSettings<'_> {
             arguments.extend(["--settings".to_owned(), SETTINGS_DIR.to_owned()]);
         }
         arguments.extend_from_slice(&work.arguments);
-        if self.access.tls && work.task != RESOLVE {
+        if self.access.tls && ![RESOLVE, LIST].contains(&work.task) {
             let name = self.access.names.server_name(OWN_NAMESPACE);
             arguments.extend(["--certificates", CERTIFICATES_DIR, "--server-name", &name].map(str::to_owned));
             // The agents' client certificate and the CA bundle.

@@ -10,7 +10,7 @@ use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::version::Version;
 
 use super::access::OWN_NAMESPACE;
-use super::build::{JobSettings, RESOLVE, TRIAL_DIR, Work};
+use super::build::{JobSettings, LIST, RESOLVE, TRIAL_DIR, Work};
 use super::resources::Load;
 use crate::k8s::container::value;
 
@@ -54,6 +54,25 @@ impl JobSettings<'_> {
             load: Load::Stream,
         };
         self.restore_job(&self.access.names.compare_job(), owner, work)
+    }
+
+    /// The Job that finds the newest of the cluster's own snapshots, with the store and the settings of its `backups`.
+    pub(crate) fn list(&self, owner: OwnerReference, backups: &EtcdBackupSpec) -> Job {
+        let work = Work {
+            task: LIST,
+            arguments: vec![
+                "--result=/dev/termination-log".to_owned(),
+                format!("{OWN_NAMESPACE}/{}", self.access.names),
+            ],
+            variables: Vec::new(),
+            store: &backups.store,
+            settings: BackupJob {
+                active_deadline_seconds: None,
+                ..backups.job_settings()
+            },
+            load: Load::Stream,
+        };
+        self.restore_job(&self.access.names.list_job(), owner, work)
     }
 
     /// The Job for one step of a restore from `store`. `has_compare_job` says whether that Job runs beside it.

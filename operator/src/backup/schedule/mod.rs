@@ -32,6 +32,7 @@ use crate::runtime::retry::Next;
 
 mod blocked;
 pub(crate) mod cron_job;
+pub(crate) mod first_listing;
 mod overdue;
 
 /// The maximum size, in bytes, of an EtcdBackup's spec in a Job's annotation.
@@ -222,6 +223,11 @@ async fn apply_cron_job(
             return Ok((Some(cause), next));
         }
     };
+    let reason = schedule.status.as_ref().and_then(|status| status.reason.as_deref());
+    // Without a CronJob, this is the first time that the schedule meets its cluster, unless that CronJob was rejected.
+    if found.is_none() && reason != Some(Reason::RefusedByKubernetes.name()) {
+        first_listing::request(context, &access, &name).await?;
+    }
     let setting = observe::settings(context, &access, schedule.spec.template.job.as_ref()).await?;
     let wanted = cron_job::build(schedule, &setting);
     match apply(&cron_jobs, &wanted, &format!("apply CronJob {name}")).await {

@@ -12,6 +12,11 @@ pub(crate) fn parsed(record: Option<&ConfigMap>) -> Option<BirthRecord> {
     BirthRecord::from_data(record?.data.as_ref()?).ok()
 }
 
+/// The content of a birth record that names schedules whose stores have yet to be listed.
+pub(crate) fn with_unlisted(record: Option<&ConfigMap>) -> Option<BirthRecord> {
+    parsed(record).filter(|record| record.unlisted().next().is_some())
+}
+
 /// The parse error of a birth record that agents cannot read.
 pub(crate) fn damage(record: &ConfigMap) -> Option<String> {
     let data = record.data.clone().unwrap_or_default();

@@ -19,7 +19,7 @@
 //! If an object belongs to something else, planning fails and none of these writes happens. Only those of
 //! `apply::prerequisites` come before the plan.
 //!
-//! Six modules are not part of [`Plan`]: [`rollback`] runs before it, [`restore`], [`missing_pods`] and [`requeue`] run
+//! Seven modules are not part of [`Plan`]: [`rollback`] runs before it, [`restore`], [`own_stores`], [`missing_pods`] and [`requeue`] run
 //! after the StatefulSet is written, [`other_volumes`] gives a status message, and [`retain`] serves reconciliations
 //! that stop early.
 
@@ -47,6 +47,7 @@ pub(crate) mod healing;
 pub(crate) mod missing_pods;
 pub(crate) mod origin;
 pub(crate) mod other_volumes;
+pub(crate) mod own_stores;
 pub(crate) mod pod_template;
 pub(crate) mod pvc_expansion;
 pub(crate) mod pvcs;

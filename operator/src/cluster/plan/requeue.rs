@@ -9,6 +9,7 @@ use k8s_openapi::jiff::Timestamp;
 
 use super::{Plan, restore};
 use crate::cluster::desired::{DesiredCluster, UpgradeBackup};
+use crate::cluster::observe::birth_record::with_unlisted;
 use crate::cluster::observe::{ObservedCluster, ready_seats};
 use crate::k8s::conditions::{READY, previous};
 use crate::pki::CertificateState;
@@ -50,6 +51,7 @@ pub(crate) fn when_settled(
     let awaits_repair = certificates.is_some_and(|state| state.problem.is_some() || !state.stuck.is_empty());
     // No watch reports why a restore Job fails, or that the schedule whose store it waits for has been corrected.
     let awaits_snapshot = restore::is_awaited(observed.record.as_ref());
+    let lists = !spec.paused && with_unlisted(observed.record.as_ref()).is_some();
     let unready = while_unready(observed, plan.size.size, now);
     let delays = [
         unready.map(|delay| {
@@ -59,6 +61,7 @@ pub(crate) fn when_settled(
                 delay
             }
         }),
+        lists.then(|| unready.map_or(SLOW, |delay| delay.min(LONGEST))),
         renewal.map(|at| until(at, now)),
         plan.healing.due.map(|at| until(at, now)),
         desired

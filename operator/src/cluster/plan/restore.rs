@@ -47,7 +47,7 @@ mod tests;
 /// then waits needlessly.
 const TIME_TO_FORM: Duration = Duration::from_secs(300);
 /// The Job's annotation with a digest of its spec, the compare Job's and the pod plan. A change to any restarts the Job at once.
-const SPEC_DIGEST: &str = "etcd.etcd.io/order";
+pub(super) const SPEC_DIGEST: &str = "etcd.etcd.io/order";
 
 /// Precedes the key of the snapshot that the end was resolved to. A stored record may have a bare key, which may be before the end.
 const END_SNAPSHOT: &str = "end=";
@@ -241,7 +241,7 @@ impl<'a> RestoreInput<'a> {
             create_job: None,
             delete_job: resolved.is_some() || job.end.as_ref().is_some_and(is_over),
             resolved,
-            blocked: problem(job),
+            blocked: problem(job).map(|why| waits(&why)),
         }
     }
 }
@@ -291,16 +291,15 @@ pub(super) fn is_awaited(record: Option<&ConfigMap>) -> bool {
     Stage::of(record) == Stage::Awaited
 }
 
-/// The message about what keeps the Job from succeeding, if anything does.
-fn problem(job: &JobView) -> Option<String> {
-    let why = match (&job.result, &job.obstacle, &job.end) {
+/// What keeps the Job from succeeding, if anything does.
+pub(super) fn problem(job: &JobView) -> Option<String> {
+    Some(match (&job.result, &job.obstacle, &job.end) {
         (Some(BackupResult::Failed(failure)), ..) => format!("{} ({})", failure.message, failure.reason),
         (Some(_), ..) => return None,
         (None, Some(obstacle), _) => format!("the pod of Job {}: {}.", job.metadata.name.as_deref()?, obstacle.clause),
         (None, None, Some(end)) => format!("{}.", end.failure.as_deref()?.trim_end_matches('.')),
         (None, None, None) => return None,
-    };
-    Some(waits(&why))
+    })
 }
 
 /// The next step. `known` is the snapshot's key, or with `latestOf` what that was resolved to, if anything yet.

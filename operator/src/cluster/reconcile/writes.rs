@@ -1,7 +1,7 @@
 //! The writes that follow from a plan, as stages in a fixed order.
 //!
 //! A stage that fails stops the later ones, and the next reconciliation starts from whatever it then observes. Only the
-//! status is still written after a failed eviction or restore Job.
+//! status is still written after a failed eviction, restore Job or listing.
 
 use std::time::Instant;
 
@@ -10,13 +10,14 @@ use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::status::EtcdClusterStatus;
 
-use super::{healing, restore};
+use super::{healing, own_stores, restore};
 use crate::backup::run::repair;
 use crate::cluster::apply::evict::Eviction;
 use crate::cluster::apply::{Applied, Target};
-use crate::cluster::build::prepared::Prepared;
+use crate::cluster::build::prepared::{Prepared, RecordWrite};
 use crate::cluster::desired::{DesiredCluster, UpgradeBackup};
 use crate::cluster::observe::ObservedCluster;
+use crate::cluster::plan::own_stores::StartHold;
 use crate::cluster::plan::pvc_expansion::SmallVolumes;
 use crate::cluster::plan::{Plan, missing_pods};
 use crate::cluster::state::{ControllerState, Timers};
@@ -91,16 +92,22 @@ impl<'a> Writes<'a> {
         )
         .await;
         let awaited_snapshot = restore.as_ref().ok().and_then(Option::as_deref);
-        self.write_status(&applied, replacement.as_ref().ok(), awaited_snapshot, small_volumes)
+        let listing = own_stores::advance(&self.state.context, self.observed, applied.set()).await;
+        let start_hold = listing.as_ref().ok().and_then(Option::as_ref);
+        let evicted = replacement.as_ref().ok();
+        self.write_status(&applied, evicted, awaited_snapshot, start_hold, small_volumes)
             .await?;
-        let replacement = restore.and(replacement)?;
+        let replacement = restore.and(listing).and(replacement)?;
         self.target.clean_up(self.cluster, &self.plan.cleanup).await?;
         self.wake_stateful_set(&applied).await?;
         Ok(replacement != Replacement::Done || self.pvcs_are_expanding())
     }
 
     /// Writes the StatefulSet and the objects that it needs. If it was scaled directly, updates `spec.size` first.
-    async fn apply_objects(&self, prepared: Prepared) -> Result<Applied, ReconcileError> {
+    async fn apply_objects(&self, mut prepared: Prepared) -> Result<Applied, ReconcileError> {
+        if let RecordWrite::Create(record) = &mut prepared.record {
+            own_stores::note(&self.state.context, self.cluster, record).await?;
+        }
         let adopted = match self.plan.size.adopt {
             Some(size) => Some(self.target.adopt(self.cluster, size).await?),
             None => None,
@@ -184,6 +191,7 @@ impl<'a> Writes<'a> {
         applied: &Applied,
         replacement: Option<&Replacement>,
         awaited_snapshot: Option<&str>,
+        start_hold: Option<&StartHold>,
         small_volumes: Option<SmallVolumes>,
     ) -> Result<(), ReconcileError> {
         let refusal = match replacement {
@@ -193,6 +201,7 @@ impl<'a> Writes<'a> {
         let health = HealthInput {
             refusal,
             awaited_snapshot,
+            start_hold,
             small_volumes,
             ..HealthInput::new(
                 self.desired,

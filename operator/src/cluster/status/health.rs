@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use muster_api::Reason;
-use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatPhase, SeatStatus};
+use muster_api::crd::status::{EtcdClusterStatus, MemberStatus, Quorum, Role, SeatStatus};
 use muster_api::protocol::names::Names;
 
 use self::trouble::Trouble;
@@ -12,6 +12,7 @@ use crate::cluster::desired::{DesiredCluster, version};
 use crate::cluster::observe::birth_record::damage;
 use crate::cluster::observe::{ObservedCluster, PodView, ready_seats};
 use crate::cluster::plan::birth_record::RecordStep;
+use crate::cluster::plan::own_stores::StartHold;
 use crate::cluster::plan::pvc_expansion::SmallVolumes;
 use crate::cluster::plan::rollout::RolloutHold;
 use crate::cluster::plan::size::{SizePlan, SizeStep};
@@ -26,6 +27,7 @@ mod database;
 mod defragmentation;
 mod disks;
 mod image;
+mod lost;
 mod placement;
 mod silent;
 #[cfg(test)]
@@ -54,6 +56,8 @@ pub(crate) struct HealthInput<'a> {
     pub(crate) refusal: Option<&'a str>,
     /// The message about what blocks the restore of a new cluster.
     pub(crate) awaited_snapshot: Option<&'a str>,
+    /// What keeps a new cluster from starting empty.
+    pub(crate) start_hold: Option<&'a StartHold>,
     /// The state of volumes that are smaller than the spec requests.
     pub(crate) small_volumes: Option<SmallVolumes>,
     /// The message about volumes that cannot be changed to match the spec.
@@ -82,7 +86,7 @@ pub(crate) struct Health {
 }
 
 pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
-    if let Some(message) = input.cluster_lost() {
+    if let Some(message) = input.earlier_data().or_else(|| input.cluster_lost()) {
         return lost(input, &message);
     }
     let quorum = input.quorum();
@@ -128,23 +132,7 @@ pub(crate) fn assess(input: &HealthInput<'_>) -> Health {
 
 /// The health of a cluster that has lost every volume. Nothing happens until an administrator decides.
 fn lost(input: &HealthInput<'_>, message: &str) -> Health {
-    // The seat's message ends with a command that starts an empty cluster, unless the spec names a snapshot.
-    let last = input.status.last_backup.as_ref();
-    let last = last.map(|backup| {
-        format!(
-            " (the last successful one is {}, taken at {})",
-            backup.name, backup.taken_at
-        )
-    });
-    let message = match input.cluster.spec.snapshot {
-        Some(_) => message.to_owned(),
-        None => format!(
-            "To restore a backup{}, first delete the EtcdCluster and recreate it with spec.bootstrap.restore. \
-             {message}",
-            last.unwrap_or_default()
-        ),
-    };
-    let finding = |kind, holds| Finding::new(kind, holds, Reason::ClusterLost, &message);
+    let finding = |kind, holds| Finding::new(kind, holds, Reason::ClusterLost, message);
     let mut findings = vec![
         finding(READY, false),
         finding(AVAILABLE, false),
@@ -200,6 +188,7 @@ impl<'a> HealthInput<'a> {
             obstacles: &observed.obstacles,
             refusal: None,
             awaited_snapshot: None,
+            start_hold: None,
             small_volumes: plan.expansion.small.clone(),
             other_volumes: set.and_then(|set| other_volumes::outdated(cluster, set)),
             mismatch: version::mismatch(observed, published),
@@ -239,19 +228,6 @@ impl<'a> HealthInput<'a> {
     fn current_seats(&self) -> impl Iterator<Item = &SeatStatus> {
         let staying = self.pods.iter().filter(|pod| pod.seat < self.plan.replicas);
         staying.filter_map(|pod| self.status.seats.iter().find(|seat| seat.name == pod.name))
-    }
-
-    /// The message of a seat that has found every volume empty. It is ignored while any member runs or the number of
-    /// pods is changing, because the seat may be about to revise its verdict.
-    fn cluster_lost(&self) -> Option<String> {
-        let settled = matches!(
-            self.plan.step,
-            SizeStep::Keep | SizeStep::AwaitReady | SizeStep::AwaitMembers
-        );
-        let seat = self.current_seats().find(|seat| seat.phase == SeatPhase::Lost)?;
-        // The message omits the seat's name, so that it is the same whichever seat reports it.
-        let nobody_runs = self.current_seats().all(|seat| seat.quorum == Quorum::Unknown);
-        (settled && nobody_runs).then(|| format!("Manual intervention is required: {}", seat.why))
     }
 
     /// The value of `status.phase`. The worst state takes precedence.

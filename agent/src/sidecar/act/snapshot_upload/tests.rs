@@ -45,7 +45,7 @@ async fn open_for(folder: &Path, rollback: Option<&str>) -> (SnapshotUpload, Soc
     // The test fails if another process takes the port in between.
     let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
     let uploaded = Arc::<Notify>::default();
-    let file = folder.join("snapshot-1.db");
+    let file = Some(folder.join("snapshot-1.db"));
     // Between the sizes of the two databases that the tests send.
     let etcd = TargetEtcd {
         image: String::new(),

@@ -22,7 +22,8 @@ const TIME: &str = "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])[Tt ]([01]
 pub struct Bootstrap {
     /// Snapshot to bootstrap the cluster from. A restore never overwrites data: if the
     /// volumes of an earlier cluster with this name exist, the cluster resumes from
-    /// them. Default: the cluster starts empty.
+    /// them. Default: the cluster starts empty, unless the store of one of its
+    /// schedules has data of this namespace and name. It then waits for this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
     /// External etcd cluster to join and take over, which preserves all data, revisions

@@ -129,7 +129,7 @@ pub(crate) fn one_snapshot() -> Rule {
 }
 
 /// A cluster is bootstrapped once, and the field may be removed afterwards. A cluster that rejects its volumes and has
-/// never served may be changed to adopt them.
+/// never served may be changed to adopt them, and one that waits because of its backups to restore them.
 pub(crate) fn same_bootstrap() -> Rule {
     let has =
         |object: &str, field: &str| format!("(has({object}.spec.bootstrap) && has({object}.spec.bootstrap.{field}))");
@@ -158,9 +158,18 @@ pub(crate) fn same_bootstrap() -> Rule {
         "{volumes} && !has(oldSelf.status.clusterID) && has(oldSelf.status.reason) && oldSelf.status.reason == '{}'",
         Reason::SeatRefused
     );
+    let restores = format!(
+        "{} && !{} && !{} && !{} && !has(oldSelf.status.clusterID) && has(oldSelf.status.reason) && oldSelf.status.reason in ['{}', '{}']",
+        has("self", "restore"),
+        has("oldSelf", "restore"),
+        has("oldSelf", "join"),
+        has("oldSelf", "volumes"),
+        Reason::ClusterLost,
+        Reason::RestoreHeldUp
+    );
     rule(
-        format!("({unchanged}) || (has(oldSelf.status) && (({removed}) || ({adopts})))"),
-        "spec.bootstrap cannot change, except for join.retire and restore.job: create a new EtcdCluster instead. You can remove it once status.bootstrapped is true (for join, after the external members have left)",
+        format!("({unchanged}) || (has(oldSelf.status) && (({removed}) || ({adopts}) || ({restores})))"),
+        "spec.bootstrap cannot change, except for join.retire and restore.job: create a new EtcdCluster instead. You can add restore while a new cluster waits because of its backups. You can remove it once status.bootstrapped is true (for join, after the external members have left)",
     )
 }
 

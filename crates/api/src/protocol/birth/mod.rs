@@ -20,6 +20,7 @@ mod revisions;
 #[cfg(test)]
 mod tests;
 pub mod token_key;
+mod unlisted;
 
 /// The keys of the ConfigMap's data.
 pub mod key {
@@ -54,6 +55,8 @@ pub mod key {
 
     /// The snapshot that the EtcdCluster's spec names. If the cluster is abandoned, the next one starts from it.
     pub const RESTORE: &str = "restore";
+    /// The schedules, separated by commas, whose stores have yet to be checked for an earlier cluster's data. No cluster starts empty meanwhile.
+    pub const UNLISTED: &str = "unlisted";
     /// The key or the point that `restore.latestOf` was resolved to, so that every attempt restores the same data.
     pub const RESOLVED: &str = "resolved";
     /// The data that the formed cluster started from, as JSON.

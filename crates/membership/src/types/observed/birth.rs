@@ -1,4 +1,4 @@
-//! The birth record, as far as decisions depend on it.
+//! The birth record, as far as decisions depend on it, and the listing that it can ask for.
 
 use super::{Rollback, RollbackProgress, RollbackState};
 use crate::types::ids::{ClusterId, Seat};
@@ -27,6 +27,17 @@ pub enum Provenance {
     Copied,
 }
 
+/// What the etcd chart's Job has found in the cluster's own backup store.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum StoreListing {
+    /// It has no data of this namespace and name.
+    Empty,
+    /// It has data of this cluster, which the text describes.
+    Holds(ClusterId, String),
+    /// It cannot be listed, for this cause.
+    Failed(String),
+}
+
 /// The birth record: the ConfigMap that says whether the cluster was bootstrapped, and by which volume.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Birth {
@@ -49,6 +60,8 @@ pub struct Birth {
     pub snapshot: Option<String>,
     /// The snapshot that the next cluster starts from if this one is abandoned. Only for messages.
     pub restore: Option<String>,
+    /// Whether the cluster would start empty, and its own backup store has yet to show that no earlier cluster had this name.
+    pub checks_store: bool,
     /// The name of the outage for which an administrator has requested a recovery.
     pub recover: Option<String>,
     /// The clusters that this one has replaced through such requests. The last is its direct predecessor.

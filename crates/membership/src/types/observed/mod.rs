@@ -13,7 +13,7 @@ mod rollback;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-pub use birth::{Birth, BirthPhase, Provenance};
+pub use birth::{Birth, BirthPhase, Provenance, StoreListing};
 pub use deletion::{Absence, Deletion, PlannedRestart, RestartPurpose, RestartStage, Stop};
 pub(crate) use demand::Demand;
 pub use demand::{Order, Wanted, Workload};
@@ -279,6 +279,8 @@ pub struct Observed {
     /// Whether the API server denies access to a service account that is new to this volume. A tool that restores a namespace may
     /// create the pods before their Role. The agent limits the time for which it says so.
     pub awaits_permissions: bool,
+    /// The last listing of the cluster's own store. With an operator there is none, because that changes the birth record instead.
+    pub own_store: Option<StoreListing>,
     /// The cluster ID in the EtcdCluster's status.
     pub status_cluster: Reading<Option<ClusterId>>,
     /// The members in the EtcdCluster's status; `None` if there is no EtcdCluster.
@@ -387,6 +389,7 @@ impl Observed {
             birth: Reading::default(),
             record_overwritten: false,
             awaits_permissions: false,
+            own_store: None,
             status_cluster: Reading::default(),
             published: Reading::default(),
             endpoint: Reading::default(),

@@ -346,7 +346,7 @@ fn a_failing_job_reports_its_error() {
         result: Some(BackupResult::Failed(failure)),
         ..JobView::default()
     };
-    let message = "The cluster is waiting for its snapshot: The key is wrong. (StoreRefused)";
+    let message = "The key is wrong. (StoreRefused)";
     assert_eq!(problem(&job).as_deref(), Some(message));
 }
 

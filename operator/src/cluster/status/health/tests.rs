@@ -11,6 +11,7 @@ mod paused;
 mod unseen;
 
 use muster_api::crd::cluster::EtcdClusterSpec;
+use muster_api::crd::status::SeatPhase;
 use muster_api::protocol::transport::PeerListener;
 use muster_api::values::id::HexId;
 
@@ -102,6 +103,7 @@ impl Case {
             obstacles: &self.obstacles,
             refusal: self.refusal,
             awaited_snapshot: None,
+            start_hold: None,
             small_volumes: None,
             other_volumes: None,
             mismatch: None,

@@ -3,6 +3,7 @@
 mod causes;
 mod continuous;
 mod cut_connection;
+mod empty_start;
 mod full_store;
 mod injected_sidecars;
 mod job_limits;
@@ -32,6 +33,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     restore_refusals::SCENARIOS,
     restore_source::SCENARIOS,
     overdue_schedule::SCENARIOS,
+    empty_start::SCENARIOS,
     velero::SCENARIOS,
     restore_from_other_tools::SCENARIOS,
     continuous::SCENARIOS,

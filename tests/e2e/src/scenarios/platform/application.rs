@@ -7,8 +7,11 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::shell::{self, GITOPS, Shell};
+use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::kubectl::Kubectl;
+use crate::namespace;
+use crate::scenarios::shared::backups::store_secret;
 use crate::wait::{secs, until};
 
 /// An Application that has the name of the scenario's namespace.
@@ -121,6 +124,18 @@ impl<'a> Application<'a> {
         let command = shell::code(self.cx, GITOPS, "--sync-policy automated")?;
         let command = format!("{command} --self-heal --auto-prune");
         self.argocd(&command).await.map(drop)
+    }
+
+    /// Replaces the namespace with one that has only the Secret `store`, and lets self-healing fill it.
+    pub(super) async fn lose_namespace(&self, cluster: &Cluster<'_>) -> Result<()> {
+        self.turn_syncs_off().await?;
+        self.cx.step("the namespace is lost");
+        self.cx.kubectl.run_line("delete jobs --all").await?;
+        namespace::remove(self.cx).await?;
+        self.cx.watch.given_up(cluster.name());
+        namespace::create(self.cx).await?;
+        store_secret(self.cx).await?;
+        self.turn_syncs_on().await
     }
 
     /// Ends the retries of a failed sync.

@@ -10,6 +10,7 @@ use crate::ctx::Ctx;
 use crate::judge::{self, Settled};
 use crate::page;
 use crate::scenario::{Scenario, Tool, Variant, scenario};
+use crate::scenarios::shared::backups::{completed, new_bucket, schedule_to, store_secret};
 use crate::scenarios::shared::steps;
 use crate::wait::{holds, secs};
 
@@ -44,6 +45,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         restore_early_commit
     )
     .needs(&[Tool::Argocd])
+    .within(600),
+    scenario!(
+        Hard,
+        "argocd-empty-start",
+        "Argo CD fills a lost namespace again: the cluster waits beside its backups, and a commit restores them",
+        lost_namespace
+    )
+    .needs(&[Tool::Argocd, Tool::Versitygw])
     .within(600),
 ];
 
@@ -120,6 +129,26 @@ async fn restore_early_commit(cx: &Ctx) -> Result<()> {
     let (_, section) = page.split_once("## Keep a restore in Git").context("no such section")?;
     let sync = page::code(section, "argocd app sync").context("the steps have no sync")?;
     application.argocd(sync).await?;
+    is_restored(&application, &cluster).await
+}
+
+async fn lost_namespace(cx: &Ctx) -> Result<()> {
+    let application = Application::new(cx, FOLDER).await?;
+    let cluster = cx.cluster("etcd");
+    let schedule = schedule_to(&cluster, &new_bucket());
+    store_secret(cx).await?;
+    write(&application, &schedule)?;
+    commit_size(&application, &cluster, 3).await?;
+    cluster.put_data("before").await?;
+    cx.kubectl.run_line("create job once --from=cronjob/yearly").await?;
+    completed(cx, "etcdbackup/once").await?;
+    cluster.put_data("after").await?;
+
+    application.lose_namespace(&cluster).await?;
+    steps::reason(&cluster, "Ready", "ClusterLost", 180).await?;
+    let store = &schedule["spec"]["template"]["store"];
+    let restore = json!({ "store": store, "latestOf": format!("{}/etcd", cx.namespace) });
+    commit_restore(&application, &cluster, &restore).await?;
     is_restored(&application, &cluster).await
 }
 

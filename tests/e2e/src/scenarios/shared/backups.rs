@@ -114,6 +114,27 @@ pub(crate) async fn keys(cx: &Ctx) -> Result<(String, String)> {
 /// The secret key of the test cluster's S3 gateway.
 pub(crate) const SECRET_KEY: &str = "muster-secret";
 
+/// The URL of an unused prefix in the test cluster's S3 gateway.
+pub(crate) fn new_bucket() -> String {
+    format!("s3://backups/{:x}", rand::random::<u64>())
+}
+
+/// Starts the S3 gateway, and applies the Secret `store` with its credentials and settings.
+pub(crate) async fn store_secret(cx: &Ctx) -> Result<()> {
+    let keys = json!({
+        "AWS_ACCESS_KEY_ID": "muster", "AWS_SECRET_ACCESS_KEY": SECRET_KEY, "AWS_REGION": "us-east-1",
+        "AWS_ENDPOINT": cx.world.bed.call(&["s3", "up"]).await?, "ca.crt": authority(cx).await?,
+    });
+    secret(cx, "store", &keys).await
+}
+
+/// The schedule `yearly` of a cluster, which saves to `url` with the Secret `store`.
+pub(crate) fn schedule_to(cluster: &Cluster<'_>, url: &str) -> Value {
+    let template = json!({ "clusterName": cluster.name(), "store": { "url": url, "secretName": "store" } });
+    let spec = json!({ "schedule": "0 3 1 7 *", "template": template });
+    object("EtcdBackupSchedule", "yearly", spec)
+}
+
 /// The test cluster's CA, which also signed the gateway's certificate.
 pub(crate) async fn authority(cx: &Ctx) -> Result<String> {
     // Kubernetes writes it into each new namespace.

@@ -1,15 +1,17 @@
 //! The guide's steps for the chart under Argo CD, apart from the cures.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::circumstances::ship_priority_class;
+use super::outages::{save, store};
 use super::release::Release;
 use super::under_argocd::{ArgoCd, CHART};
+use crate::agent;
 use crate::ctx::Ctx;
 use crate::scenarios::platform::shell::{self, CHART_GUIDE};
 use crate::scenarios::shared::steps;
-use crate::wait::{holds, secs};
+use crate::wait::{holds, secs, until};
 use crate::writer::Writer;
 
 pub(super) async fn handover(cx: &Ctx) -> Result<()> {
@@ -72,4 +74,26 @@ pub(super) async fn shipped_priority_class(cx: &Ctx) -> Result<()> {
     let argocd = ArgoCd::new(cx).await?;
     let release = Release::under_argocd(cx, &argocd).await?;
     ship_priority_class(release).await
+}
+
+pub(super) async fn lost_namespace(cx: &Ctx) -> Result<()> {
+    let argocd = ArgoCd::new(cx).await?;
+    let mut release = Release::under_argocd(cx, &argocd).await?;
+    let cluster = release.cluster;
+    release.values.push(store(cx).await?);
+    release.install().await?;
+    argocd.application.healthy(secs(60)).await?;
+    cluster.put_data("before").await?;
+    save(cx, "once").await?;
+
+    argocd.application.lose_namespace(&cluster).await?;
+    until("seat 0 to wait beside the backups", secs(180), async || {
+        let report = agent::status(&cluster.pod(0).await?.ip.context("no address")?).await?;
+        ensure!(report["reason"] == "ClusterLost", "{}", report["why"]);
+        Ok(())
+    })
+    .await?;
+    release.upgrade("etcd.startFromSnapshot.enabled=true", 3).await?;
+    argocd.application.healthy(secs(120)).await?;
+    cluster.check_data("before").await
 }

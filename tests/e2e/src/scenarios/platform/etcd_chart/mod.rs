@@ -111,6 +111,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-priority-class", "an upgrade in which the parent creates the members' PriorityClass", circumstances::shipped_priority_class).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-argocd-priority-class", "the same in Argo CD's first sync", argocd::shipped_priority_class).needs(&[Tool::Helm, Tool::Argocd]),
     scenario!(Main, "chart-argocd-handover", "the guide's steps hand the chart's cluster to the operator under Argo CD", argocd::handover).needs(&[Tool::Helm, Tool::Argocd]).within(600),
+    scenario!(Hard, "chart-argocd-empty-start", "Argo CD fills a lost namespace again: the cluster waits beside its snapshots, and a commit restores them", argocd::lost_namespace).needs(&[Tool::Helm, Tool::Argocd, Tool::Versitygw]).within(600),
     scenario!(Hard, "chart-argocd-reverted", "after the guide's steps, no retry applies a refused etcd 3.7 that was reverted in the Application", argocd::reverted).needs(&[Tool::Helm, Tool::Argocd]),
     scenario!(Hard, "chart-flux", "Flux installs, upgrades, rolls refused upgrades back, and uninstalls; an Event keeps the reason", flux::remediates).needs(&[Tool::Helm, Tool::Flux]).within(1_200),
     scenario!(Hard, "chart-flux-one-crashes", "the cure for a crashing member, with the guide's HelmRelease", flux::one_crashes).needs(&[Tool::Helm, Tool::Flux]).within(1_200),

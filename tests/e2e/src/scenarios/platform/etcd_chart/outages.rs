@@ -4,12 +4,11 @@ use std::time::Instant;
 
 use anyhow::{Result, ensure};
 use etcd_client::PutOptions;
-use serde_json::json;
 
 use super::release::Release;
 use crate::ctx::Ctx;
 use crate::namespace;
-use crate::scenarios::shared::backups::{SECRET_KEY, authority, secret};
+use crate::scenarios::shared::backups::{new_bucket, store_secret};
 use crate::scenarios::shared::overwrites::overwrite;
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::sick_member::both_policies;
@@ -99,12 +98,8 @@ async fn lost_quorum(release: &Release<'_>, plugin: &Plugin<'_>) -> Result<()> {
 
 /// Makes the Secret of the store, and returns the values for it.
 pub(super) async fn store(cx: &Ctx) -> Result<String> {
-    let keys = json!({
-        "AWS_ACCESS_KEY_ID": "muster", "AWS_SECRET_ACCESS_KEY": SECRET_KEY, "AWS_REGION": "us-east-1",
-        "AWS_ENDPOINT": cx.world.bed.call(&["s3", "up"]).await?, "ca.crt": authority(cx).await?,
-    });
-    secret(cx, "store", &keys).await?;
-    let url = format!("url=s3://backups/{:x}", rand::random::<u64>());
+    store_secret(cx).await?;
+    let url = format!("url={}", new_bucket());
     let values = [
         "enabled=true",
         &url,
