@@ -235,7 +235,7 @@ space: ## check the model of etcd's space against etcd 3.5, 3.6 and 3.7, and sim
 	MUSTER_SEEDS=2000 cargo test --locked -q --workspace --lib space::simulation
 
 .PHONY: replay
-replay: ## test snapshots built from a base and later revisions with bbolt and etcd 3.5, 3.6 and 3.7, and Lua watches after a restore (ETCD=; Linux)
+replay: ## test snapshots built from a base and later revisions with bbolt and etcd 3.5, 3.6 and 3.7, Lua watches after a restore, and the comparison of members (ETCD=; Linux)
 	$(call say,replay: real etcd)
 	@bbolt=$$(hack/bbolt.sh); for name in $(etcd_minors); do \
 		echo "etcd $$name"; \

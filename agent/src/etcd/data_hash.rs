@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use etcd_client::{Client, GetOptions};
+use etcd_client::Client;
 use muster_api::protocol::status_report::DataHash;
 
 use super::{Etcd, Failure};
@@ -21,18 +21,5 @@ impl Etcd {
             since: answer.compact_version(),
             hash: answer.hash(),
         })
-    }
-
-    /// Whether any key existed at `revision`.
-    ///
-    /// # Errors
-    /// See [`Failure`].
-    pub(crate) async fn has_keys(&self, url: &str, revision: i64, within: Duration) -> Result<bool, Failure> {
-        let options = GetOptions::new()
-            .with_all_keys()
-            .with_revision(revision)
-            .with_count_only();
-        let count = |mut client: Client| async move { client.get("", Some(options)).await };
-        Ok(self.ask(url, within, count).await?.count() > 0)
     }
 }

@@ -16,10 +16,10 @@ mod pending;
 mod quota;
 mod request_limits;
 mod requests;
-mod revision;
 mod session;
 mod stored;
 mod version;
+mod voter;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -44,6 +44,7 @@ pub(crate) use session::Session;
 use session::WithToken;
 pub(crate) use stored::{has_no_leader, stored_list};
 pub(crate) use version::EtcdVersion;
+pub(crate) use voter::Voter;
 
 /// The timeout for reading an endpoint's local member list.
 pub(crate) const LIST_TIMEOUT: Duration = Duration::from_millis(500);

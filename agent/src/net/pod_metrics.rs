@@ -94,6 +94,12 @@ impl MetricsPage {
             && self.count("etcd_server_snapshot_apply_in_progress_total", "") == 0
     }
 
+    /// The bytes of the keys and values that this etcd has stored since it started. `None` once it has received the leader's snapshot.
+    pub(crate) fn bytes_put(&self) -> Option<u64> {
+        let has_own_data = self.count("etcd_network_snapshot_receive_success", "") == 0;
+        has_own_data.then(|| self.count("etcd_debugging_mvcc_total_put_size_in_bytes", ""))
+    }
+
     /// The number of snapshots that this etcd is sending to clients and to other members.
     pub(crate) fn snapshots(&self) -> u64 {
         let streams = |name| self.count(name, r#"grpc_method="Snapshot""#);

@@ -139,7 +139,7 @@ pub(crate) enum ToAgent {
         /// The plan that etcd was started with.
         plan: u64,
     },
-    /// etcd has begun to serve, and its pod waits for [`FromAgent::Admit`].
+    /// etcd has begun to serve. Its pod may wait for [`FromAgent::Admit`].
     Serves {},
     /// etcd exited, or could not be started.
     Exited(Exit),
@@ -168,7 +168,7 @@ pub(crate) struct StartOrder {
     /// The addresses at which the launcher turns etcd's clients away until the drain ends. etcd needs `--socket-reuse-port`.
     #[serde(default)]
     pub(crate) closed: Vec<SocketAddr>,
-    /// If set, the pod turns ready only with [`FromAgent::Admit`], or some seconds after etcd serves.
+    /// If set, the pod turns ready only with [`FromAgent::Admit`], without an agent, or a minute after etcd serves.
     #[serde(default)]
     pub(crate) unverified: bool,
 }
@@ -253,7 +253,7 @@ pub(crate) enum FromAgent {
     End,
     /// Fail the readiness probe for some seconds, and then until etcd reports ready.
     Withdraw,
-    /// The data of this plan's etcd was compared with the other members', so its pod may be ready.
+    /// The data of this plan's etcd was compared with the other members', or cannot be, so its pod may be ready.
     Admit { plan: u64 },
     /// Stop the etcd of this plan, and then request a plan.
     Restart { plan: u64, manner: StopManner },

@@ -27,6 +27,8 @@ pub(crate) struct LauncherState {
     /// The lock on the volume, as the launcher sees it.
     pub(crate) lock: Option<Lock>,
     pub(crate) phase: LauncherPhase,
+    /// True if the running etcd has begun to serve.
+    pub(crate) has_served: bool,
     /// True if the launcher fails the readiness probe at an agent's request.
     pub(crate) draining: bool,
     /// The last order to keep the pod ready, or not to, that this launcher has had from this agent.
@@ -264,6 +266,7 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
             state.memory = memory;
             state.draining = draining;
             state.keeps_ready = None;
+            state.has_served = false;
             state.ended = ended;
             state.connected = true;
             state.launch_id = Some(launch_id);
@@ -284,6 +287,7 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
         ToAgent::Started { pid, plan } => {
             state.phase = LauncherPhase::Running { pid, plan };
             state.ended = false;
+            state.has_served = false;
         }
         ToAgent::Exited(exit) => {
             state.phase = LauncherPhase::Idle;
@@ -291,8 +295,8 @@ fn apply_message(state: &mut LauncherState, message: ToAgent) {
             state.exits += 1;
         }
         ToAgent::Prepared { preparer } => state.preparer = preparer,
-        // Every message wakes the loop, which is all that `Serves` is for.
-        ToAgent::Serves {} | ToAgent::Leave {} | ToAgent::Defragment {} => {}
+        ToAgent::Serves {} => state.has_served = true,
+        ToAgent::Leave {} | ToAgent::Defragment {} => {}
     }
 }
 

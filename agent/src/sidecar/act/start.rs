@@ -84,6 +84,7 @@ impl Executor {
             at: self.ctx.now(),
             stalled: false,
         });
+        member.resumed_at = resumed_at(member, plan);
         let mut order = StartOrder {
             plan: self.next_plan,
             args,
@@ -154,6 +155,15 @@ impl Executor {
             .saturating_sub(last);
         Ok(restore_order(seat.name, seat.peer_url, token, &snapshot, made, bump))
     }
+}
+
+/// The last revision in the database, if etcd resumes from it.
+fn resumed_at(member: &LocalMember, plan: &StartPlan) -> Option<i64> {
+    if *plan != StartPlan::Resume {
+        return None;
+    }
+    let revisions = database::revisions(&member.volume.as_ref()?.database())?;
+    revisions.current.try_into().ok()
 }
 
 /// Installs the data directory that a rollback has prepared. Returns false if there is none.

@@ -15,6 +15,7 @@ use anyhow::{Result, ensure};
 use futures::future::join_all;
 use muster_api::protocol::status_report::DataHash;
 use muster_api::values::agreement::{Agreement, with_majority};
+use muster_compare::QUICK_TO_HASH;
 use muster_membership::Identity;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -34,8 +35,6 @@ const CONFIRMATION: Duration = Duration::from_secs(5);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of hashes to keep, because other agents may not have fetched the newest one yet.
 const KEPT: usize = 3;
-/// The bytes in use up to which no client notices if etcd has to compute a hash.
-pub(super) const QUICK_TO_HASH: u64 = 32 << 20;
 
 /// The local member's hashes, and the result of their comparison.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -55,6 +55,8 @@ pub(crate) struct LocalMember {
     pub(crate) oldest_version: Option<MinorVersion>,
     /// The operator's confirmation request that the local member list is known to be newer than.
     pub(crate) confirmed: Option<String>,
+    /// The last revision in the database from which this agent has last resumed etcd.
+    pub(crate) resumed_at: Option<i64>,
     /// The preStop hooks that are waiting for a response.
     pub(crate) hooks: Vec<LeaveRequest>,
     pub(crate) voters: VoterWatch,
@@ -106,6 +108,7 @@ impl LocalMember {
             peer_certificate_problem: None,
             oldest_version: None,
             confirmed: None,
+            resumed_at: None,
             hooks: Vec::new(),
             voters: VoterWatch::default(),
             drain: DrainProgress::default(),

@@ -1,24 +1,23 @@
 //! Judges a comparison of the voters' data: whether the local member differs, and whether the others agree with each other.
 //!
-//! A difference is always certain, but writes can hide a small one. So it takes a proof to end a finding or to discard data, and
-//! the mere absence of a difference only keeps things as they are.
+//! A difference is always certain, but equal events prove nothing about earlier revisions. So it takes equal hashes to end a finding or to
+//! discard data, and the mere absence of a difference only keeps things as they are.
+
+mod hashed;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use self::hashed::Hashed;
 use crate::quorum::quorum;
 use crate::types::{Difference, Identity, MemberId, Time};
 
 /// The result of comparing two members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Likeness {
-    /// They have other revisions at the same Raft index.
-    OtherRevision,
-    /// They have other hashes at the same revision.
-    OtherHash,
-    /// No difference was seen, but writes may have hidden one.
-    Unproven,
-    /// They have the same revision at the same Raft index.
-    SameRevision,
+    /// They have other revisions, or other events or hashes at the same revision.
+    Differs,
+    /// No difference was seen, but each may lack a write that the other has.
+    SameEvents,
     /// They also have the same hash.
     SameHash,
 }
@@ -27,11 +26,11 @@ impl Likeness {
     /// Whether the two members have other data.
     #[must_use]
     pub fn differs(self) -> bool {
-        matches!(self, Self::OtherRevision | Self::OtherHash)
+        self == Self::Differs
     }
 
     fn is_proof(self) -> bool {
-        matches!(self, Self::SameRevision | Self::SameHash)
+        self == Self::SameHash
     }
 }
 
@@ -66,10 +65,9 @@ impl Comparison {
     #[must_use]
     pub fn judge(&self, earlier: Option<&Difference>) -> Verdict {
         let own = self.own.member;
-        let agrees = |other, likeness: Likeness| match earlier {
+        let agrees = |_, likeness: Likeness| match earlier {
             None => !likeness.differs(),
             // Later writes can bring two revisions together again, although the data still differs.
-            Some(earlier) if earlier.by_hash || earlier.from.contains(&other) => likeness == Likeness::SameHash,
             Some(_) => likeness.is_proof(),
         };
         if self.is_majority(self.others_that(own, agrees).len() + 1) {
@@ -110,13 +108,11 @@ impl Comparison {
         // A majority of which some members are down or gone still had the right data.
         let known = earlier.map(|earlier| earlier.majority.clone());
         let standing = known.filter(|majority| !self.differ_among(majority));
-        let by_revision = self.others_that(self.own.member, |_, likeness| likeness == Likeness::OtherRevision);
         let mut from = self.differing();
         from.extend(earlier.iter().flat_map(|earlier| &earlier.from));
         Difference {
             identity: self.own,
             revision: earlier.map_or(self.revision, |earlier| earlier.revision),
-            by_hash: by_revision.is_empty() || earlier.is_some_and(|earlier| earlier.by_hash),
             from,
             majority: found.or(standing).unwrap_or_default(),
             proven_at,

@@ -1,12 +1,12 @@
 //! Verdicts about member 0.
 
-use super::Likeness::{OtherHash, OtherRevision, SameHash, SameRevision, Unproven};
+use super::Likeness::{Differs, SameEvents, SameHash};
 use super::*;
 use crate::types::ClusterId;
 
 type Pairs<'a> = &'a [(u64, u64, Likeness)];
 
-const OUTVOTED: Pairs<'_> = &[(0, 1, OtherRevision), (0, 2, OtherRevision), (1, 2, SameRevision)];
+const OUTVOTED: Pairs<'_> = &[(0, 1, Differs), (0, 2, Differs), (1, 2, SameHash)];
 
 fn ids(members: impl IntoIterator<Item = u64>) -> BTreeSet<MemberId> {
     members.into_iter().map(MemberId).collect()
@@ -39,9 +39,9 @@ fn finding(voters: u64, pairs: Pairs<'_>, earlier: Option<&Difference>) -> Diffe
 fn a_member_agrees_with_a_majority_and_has_no_verdict_with_too_few() {
     let verdict = |voters, pairs| compared(voters, pairs).judge(None);
     assert_eq!(verdict(1, &[]), Verdict::Agrees);
-    assert_eq!(verdict(3, &[(0, 1, Unproven), (0, 2, OtherHash)]), Verdict::Agrees);
+    assert_eq!(verdict(3, &[(0, 1, SameEvents), (0, 2, Differs)]), Verdict::Agrees);
     assert_eq!(verdict(3, &[]), Verdict::Open);
-    assert_eq!(verdict(3, &[(0, 1, OtherRevision)]), Verdict::Open);
+    assert_eq!(verdict(3, &[(0, 1, Differs)]), Verdict::Open);
     assert_eq!(verdict(5, OUTVOTED), Verdict::Open);
 }
 
@@ -49,7 +49,7 @@ fn a_member_agrees_with_a_majority_and_has_no_verdict_with_too_few() {
 fn a_member_is_outvoted_only_by_a_majority_that_agrees() {
     let outvoted = finding(3, OUTVOTED, None);
     assert_eq!((outvoted.majority, outvoted.proven_at), (ids(1..3), Some(Time(7))));
-    let three_copies = [OUTVOTED[0], OUTVOTED[1], (1, 2, OtherHash)];
+    let three_copies = [OUTVOTED[0], OUTVOTED[1], (1, 2, Differs)];
     let tie = [OUTVOTED[0], OUTVOTED[1], OUTVOTED[2], (0, 3, SameHash)];
     for (voters, pairs) in [
         (3, &three_copies[..]),
@@ -63,17 +63,17 @@ fn a_member_is_outvoted_only_by_a_majority_that_agrees() {
 }
 
 #[test]
-fn an_agreement_that_writes_may_have_faked_is_no_proof() {
-    let found = finding(3, &[OUTVOTED[0], OUTVOTED[1], (1, 2, Unproven)], None);
+fn equal_events_of_the_majority_are_no_proof() {
+    let found = finding(3, &[OUTVOTED[0], OUTVOTED[1], (1, 2, SameEvents)], None);
     assert_eq!((found.is_outvoted(), found.proven_at), (true, None));
 }
 
 #[test]
 fn the_search_for_a_majority_passes_over_a_second_odd_member() {
-    let mut pairs = Vec::from_iter((1..5).map(|other| (0, other, OtherRevision)));
+    let mut pairs = Vec::from_iter((1..5).map(|other| (0, other, Differs)));
     let next = |pairs: Pairs<'_>, tried| compared(5, pairs).next_among_differing(&ids(tried));
     assert_eq!(next(&pairs, 0..0), Some((MemberId(1), ids(2..5))));
-    pairs.extend((2..5).map(|other| (1, other, OtherRevision)));
+    pairs.extend((2..5).map(|other| (1, other, Differs)));
     assert_eq!(next(&pairs, 1..2), Some((MemberId(2), ids(3..5))));
     assert_eq!(next(&pairs, 1..3), None, "two are no majority");
     pairs.extend((3..5).map(|other| (2, other, SameHash)));
@@ -82,26 +82,11 @@ fn the_search_for_a_majority_passes_over_a_second_odd_member() {
 }
 
 #[test]
-fn a_finding_ends_only_if_no_lucky_try_can_explain_the_agreement() {
-    let by_revision = finding(3, OUTVOTED, None);
-    let by_hash = finding(3, &[(0, 1, OtherHash), (0, 2, OtherHash)], None);
-    let with = |members: [u64; 2], likeness| compared(5, &members.map(|other| (0, other, likeness)));
-    let known = [1, 2];
-    let new = [3, 4];
-    for (earlier, members, likeness, ends) in [
-        (&by_revision, known, SameRevision, false),
-        (&by_revision, known, SameHash, true),
-        (&by_revision, new, Unproven, false),
-        (&by_revision, new, SameRevision, true),
-        (&by_hash, new, SameRevision, false),
-        (&by_hash, new, SameHash, true),
-    ] {
-        let verdict = with(members, likeness).judge(Some(earlier));
-        assert_eq!(
-            verdict == Verdict::Agrees,
-            ends,
-            "{members:?}, {likeness:?}, {earlier:?}"
-        );
+fn a_finding_ends_only_with_equal_hashes() {
+    let earlier = finding(3, OUTVOTED, None);
+    for members in [[1, 2], [3, 4]] {
+        let with = |likeness| compared(5, &members.map(|other| (0, other, likeness))).judge(Some(&earlier));
+        assert_eq!([with(SameEvents), with(SameHash)], [Verdict::Open, Verdict::Agrees]);
     }
 }
 
@@ -110,6 +95,6 @@ fn a_member_stays_outvoted_without_a_proof_until_the_majority_disagrees() {
     let earlier = finding(3, OUTVOTED, None);
     let after_a_removal = finding(2, &OUTVOTED[..1], Some(&earlier));
     assert_eq!((after_a_removal.is_outvoted(), after_a_removal.proven_at), (true, None));
-    let three_copies = [OUTVOTED[0], OUTVOTED[1], (1, 2, OtherHash)];
+    let three_copies = [OUTVOTED[0], OUTVOTED[1], (1, 2, Differs)];
     assert!(!finding(3, &three_copies, Some(&earlier)).is_outvoted());
 }

@@ -40,7 +40,6 @@ pub(super) fn change(o: &mut Observed, key: &str, value: &str, now: Time) -> Res
         identity: o.disk.wal.ok_or("`volume` comes first")?,
         revision: 150,
         from: &majority | &ids(newer)?,
-        by_hash: false,
         majority,
         proven_at: value.ends_with(", proven").then_some(now),
     };

@@ -1,27 +1,33 @@
-//! Makes one comparison: by [alternating reads](muster_api::values::agreement), and by hashes where that is harmless.
+//! Makes one comparison: chooses the pairs of voters, and how far [`muster_compare`] goes with each.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use muster_api::protocol::status_report::DataHash;
-use muster_api::values::agreement::{Agreement, AlternatingReads, TIME_TO_COMPARE};
-use muster_membership::comparison::{Comparison, Likeness, Verdict};
+use muster_compare::{Found, Hashes, Pause, Scope};
+use muster_membership::comparison::{Comparison, Hashed, Likeness, Verdict};
 use muster_membership::{Difference, Identity, MemberId, MemberList, Time};
-use tokio::sync::OnceCell;
-use tokio::time::timeout;
+use tokio::sync::Notify;
+use tokio::time::{sleep, timeout};
 
-use crate::etcd::Failure;
+use crate::etcd::Voter;
+use crate::process::runtime::lock;
 use crate::sidecar::context::Context;
 use crate::sidecar::maintenance::followers::report_of;
-use crate::sidecar::maintenance::hash_check::{QUICK_TO_HASH, same_compaction};
+use crate::sidecar::maintenance::hash_check::same_compaction;
+use crate::socket::protocol::FromAgent;
 
-/// The timeout for each request to etcd.
+/// The timeout for each request to the local etcd.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to wait for the EndpointSlices before DNS is used.
 const SLICES_TIMEOUT: Duration = Duration::from_millis(500);
+/// The most bytes that may have been written since a resumption. A watch from there makes etcd load them all.
+const LARGEST_BACKLOG: u64 = 32 << 20;
+/// The interval at which the launcher needs a withdrawal repeated.
+const WITHDRAWAL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The input of one comparison.
 pub(super) struct Comparer {
@@ -34,25 +40,14 @@ pub(super) struct Comparer {
     pub(super) earlier: Option<Difference>,
     /// Whether to compare hashes too, and to dial the pods' addresses, because DNS may still have those of their predecessors.
     pub(super) is_thorough: bool,
+    /// The last revision in the database from which the local member has resumed, until its first verdict.
+    pub(super) resumed_at: Option<i64>,
+    /// Whether the local member has claimed its turn to set its data aside.
+    pub(super) has_claimed: bool,
+    pub(super) hashed: Arc<Mutex<Hashed>>,
+    /// Notified when this comparison begins to hash members at any size.
+    pub(super) hashing: Notify,
 }
-
-/// A voter, and its client URL.
-struct Voter {
-    identity: Identity,
-    url: String,
-}
-
-/// A voter that is compared with several others.
-struct Anchor<'a> {
-    voter: &'a Voter,
-    /// A revision that it had reached before those comparisons.
-    revision: i64,
-    /// Its version and its hash at that revision, once they are needed.
-    hash: OnceCell<Option<(String, DataHash)>>,
-}
-
-/// The result for one pair, with the revision that it is about.
-type Found = (Likeness, i64);
 
 impl Comparer {
     /// Compares the local member with the other voters, and those that differ from it with each other. It returns as soon as there
@@ -60,8 +55,26 @@ impl Comparer {
     ///
     /// # Errors
     /// The local member does not respond.
-    pub(super) async fn compare(&self, began: Time) -> Result<Comparison, Failure> {
-        let voters = self.voters().await?;
+    pub(super) async fn compare(&self, began: Time) -> anyhow::Result<Comparison> {
+        tokio::select! {
+            comparison = self.compare_voters(began) => comparison,
+            never = self.withdraw_while_hashing() => never,
+        }
+    }
+
+    /// A first comparison hashes only members that are a majority with other data, so the local one must not serve until its verdict.
+    async fn withdraw_while_hashing(&self) -> ! {
+        self.hashing.notified().await;
+        while self.earlier.is_none() {
+            _ = self.ctx.launcher.send(FromAgent::Withdraw);
+            sleep(WITHDRAWAL_INTERVAL).await;
+        }
+        std::future::pending().await
+    }
+
+    async fn compare_voters(&self, began: Time) -> anyhow::Result<Comparison> {
+        let (voters, resumed_at) = tokio::join!(self.voters(), self.watchable_resumption());
+        let voters = voters?;
         let mut comparison = Comparison {
             own: self.own,
             voters: voters.keys().copied().collect(),
@@ -70,15 +83,23 @@ impl Comparer {
             pairs: BTreeMap::new(),
         };
         let own = voters.get(&self.own.member);
-        let own = own.ok_or_else(|| Failure::Unknown("the local member is no voter".into()))?;
-        let anchor = self.anchor(own).await?;
+        let own = own.ok_or_else(|| anyhow::anyhow!("the local member is no voter"))?;
+        let hashes = Hashes::at(muster_compare::revision(own).await?);
+        let scope = Scope {
+            resumed_at,
+            hashes: self.is_thorough.then_some(&hashes),
+        };
         let others = voters.values().filter(|other| other.identity != self.own);
-        let mut pending: FuturesUnordered<_> = others
-            .map(|other| self.pair(&anchor, other, self.is_thorough))
-            .collect();
+        let mut pending: FuturesUnordered<_> = others.map(|other| pair(own, other, scope)).collect();
         while let Some((other, found)) = pending.next().await {
-            let Some((likeness, revision)) = found else { continue };
-            comparison.pairs.insert((self.own.member, other), likeness);
+            let Some(mut found) = found else { continue };
+            if self.is_thorough {
+                found = self.beyond_events(own, other, &hashes, found).await;
+            }
+            let Found { likeness, revision } = found;
+            comparison
+                .pairs
+                .insert((self.own.member, other.identity.member), likeness);
             if likeness.differs() {
                 comparison.revision = comparison.revision.max(revision);
                 self.find_majority(&voters, &mut comparison).await;
@@ -96,22 +117,27 @@ impl Comparer {
         let mut tried = BTreeSet::new();
         while let Some((first, partners)) = comparison.next_among_differing(&tried) {
             tried.insert(first);
-            let Ok(anchor) = self.anchor(&voters[&first]).await else {
+            let one = &voters[&first];
+            let Ok(hashes) = muster_compare::revision(one).await.map(Hashes::at) else {
                 continue;
+            };
+            let scope = Scope {
+                resumed_at: None,
+                hashes: Some(&hashes),
             };
             let new = partners
                 .iter()
                 .filter(|other| !comparison.pairs.contains_key(&(first, **other)));
-            let mut pending: FuturesUnordered<_> = new.map(|other| self.pair(&anchor, &voters[other], true)).collect();
+            let mut pending: FuturesUnordered<_> = new.map(|other| pair(one, &voters[other], scope)).collect();
             while let Some((other, found)) = pending.next().await {
-                comparison
-                    .pairs
-                    .extend(found.map(|(likeness, _)| ((first, other), likeness)));
+                let Some(found) = found else { continue };
+                let found = self.beyond_events(one, other, &hashes, found).await;
+                comparison.pairs.insert((first, other.identity.member), found.likeness);
             }
         }
     }
 
-    async fn voters(&self) -> Result<BTreeMap<MemberId, Voter>, Failure> {
+    async fn voters(&self) -> anyhow::Result<BTreeMap<MemberId, Voter>> {
         let ctx = &self.ctx;
         let mut listed = ctx.etcd.listed_members(&ctx.local_url()).await?;
         listed.retain(|member| !member.learner);
@@ -133,111 +159,61 @@ impl Comparer {
                 member: member.id,
                 ..self.own
             };
-            (member.id, Voter { identity, url })
+            let etcd = ctx.etcd.clone();
+            (member.id, Voter { etcd, identity, url })
         });
         Ok(voters.collect())
     }
 
-    async fn anchor<'a>(&self, voter: &'a Voter) -> Result<Anchor<'a>, Failure> {
-        Ok(Anchor {
-            voter,
-            revision: self.ctx.etcd.revision(&voter.url, voter.identity, READ_TIMEOUT).await?,
-            hash: OnceCell::new(),
-        })
-    }
-
-    async fn pair(&self, anchor: &Anchor<'_>, other: &Voter, with_hashes: bool) -> (MemberId, Option<Found>) {
-        let reads = self.read_in_turn(anchor.voter, other).await;
-        let by_hash = if with_hashes && reads.agreement() == Some(Agreement::Agrees) {
-            self.hashes(anchor, other).await
-        } else {
-            Ok(None)
+    /// The revision of the resumption, unless too much has been written since, or the member has the leader's data by now.
+    async fn watchable_resumption(&self) -> Option<i64> {
+        let revision = self.resumed_at?;
+        let bytes = match self.ctx.etcd.status(&self.ctx.local_url(), READ_TIMEOUT).await {
+            Ok(status) if status.usage.used <= LARGEST_BACKLOG => status.usage.used,
+            _ => self.ctx.etcd_metrics(READ_TIMEOUT).await.ok()?.bytes_put()?,
         };
-        (other.identity.member, conclude(&reads, by_hash))
+        (bytes <= LARGEST_BACKLOG).then_some(revision)
     }
 
-    /// Reads until there are enough reads, one fails, or the time is up. After a finding, only a proof is enough.
-    async fn read_in_turn(&self, one: &Voter, other: &Voter) -> AlternatingReads {
-        let mut reads = AlternatingReads::default();
-        let needs_proof = self.earlier.is_some();
-        let alternate = reads.alternate([one, other], needs_proof, |voter| self.read_revision(voter));
-        _ = timeout(TIME_TO_COMPARE, alternate).await;
-        reads
-    }
-
-    async fn read_revision(&self, Voter { identity, url }: &Voter) -> Option<i64> {
-        let read = self.ctx.etcd.revision(url, *identity, READ_TIMEOUT).await;
-        read.inspect_err(|error| tracing::debug!(%error, url, "cannot read a member's revision"))
-            .ok()
-    }
-
-    /// Compares the present hashes of small databases, and otherwise those of the last compaction. Other versions of etcd may hash
-    /// differently.
-    ///
-    /// # Errors
-    /// The hashes differ, and a member does not say whether it has keys.
-    async fn hashes(&self, anchor: &Anchor<'_>, other: &Voter) -> Result<Option<Found>, Failure> {
-        let own = anchor
-            .hash
-            .get_or_init(|| self.present_hash(anchor.voter, anchor.revision));
-        if let Some((version, own)) = own.await
-            && let Some((their_version, theirs)) = self.present_hash(other, anchor.revision).await
-            && (version, own.since) == (&their_version, theirs.since)
-        {
-            let likeness = if *own == theirs || self.are_empty([anchor.voter, other], anchor.revision).await? {
-                Likeness::SameHash
-            } else {
-                Likeness::OtherHash
-            };
-            return Ok(Some((likeness, anchor.revision)));
+    /// Looks further if two members have the same events, and gave no hashes. Pairs take this step one after the other.
+    async fn beyond_events(&self, one: &Voter, other: &Voter, hashes: &Hashes, found: Found) -> Found {
+        if found.likeness != Likeness::SameEvents {
+            return found;
         }
-        Ok(self.hashes_of_compaction(anchor, other).await)
+        if let Some(revision) = self.differing_compaction(one, other).await {
+            let likeness = Likeness::Differs;
+            return Found { likeness, revision };
+        }
+        // Two other voters are compared only because both differ from the local one.
+        let is_difference_certain = self.earlier.is_some() || one.identity != self.own;
+        if !is_difference_certain {
+            return found;
+        }
+        let (pair, began) = ((one.identity.member, other.identity.member), self.ctx.now());
+        let standing = lock(&self.hashed).standing(pair, self.has_claimed, began);
+        if let Some(likeness) = standing {
+            return Found { likeness, ..found };
+        }
+        self.hashing.notify_one();
+        let shown = hashes.compare(one, other, Pause::Any).await;
+        tracing::info!("compared the hashes of {} and {}: {shown:?}", one.url, other.url);
+        let likeness = lock(&self.hashed).note(pair, shown.ok(), began, self.ctx.now());
+        Found { likeness, ..found }
     }
 
-    async fn hashes_of_compaction(&self, anchor: &Anchor<'_>, other: &Voter) -> Option<Found> {
+    /// The revision of the last compaction for which both have a hash, if those differ. Other versions of etcd may hash differently.
+    async fn differing_compaction(&self, one: &Voter, other: &Voter) -> Option<i64> {
         if self.own_hashes.is_empty() {
             return None;
         }
-        let (own, theirs) = tokio::join!(self.stored_hashes(anchor.voter), self.stored_hashes(other));
+        let (own, theirs) = tokio::join!(self.stored_hashes(one), self.stored_hashes(other));
         let ((version, own), (their_version, theirs)) = own.zip(theirs)?;
-        if version != their_version {
-            return None;
-        }
         let mut pairs = own
             .iter()
             .rev()
             .filter_map(|own| Some((own, same_compaction(own, &theirs)?)));
         let (own, theirs) = pairs.next()?;
-        if own != theirs {
-            return Some((Likeness::OtherHash, own.revision));
-        }
-        // A hash from before the finding says nothing about it.
-        let is_recent = self
-            .earlier
-            .as_ref()
-            .is_some_and(|earlier| own.revision >= earlier.revision);
-        is_recent.then_some((Likeness::SameHash, own.revision))
-    }
-
-    /// Whether neither member had a key. The hash of an empty store includes what a running compaction has yet to delete
-    /// (`WriteKeyValue` in etcd's `mvcc/hash.go`), so it can differ between sound members.
-    async fn are_empty(&self, voters: [&Voter; 2], revision: i64) -> Result<bool, Failure> {
-        for voter in voters {
-            if self.ctx.etcd.has_keys(&voter.url, revision, READ_TIMEOUT).await? {
-                return Ok(false);
-            }
-        }
-        Ok(true)
-    }
-
-    /// The member's version and hash, unless computing that would make its clients wait.
-    async fn present_hash(&self, voter: &Voter, revision: i64) -> Option<(String, DataHash)> {
-        let status = self.ctx.etcd.status(&voter.url, READ_TIMEOUT).await.ok()?;
-        if status.usage.used > QUICK_TO_HASH {
-            return None;
-        }
-        let hash = self.ctx.etcd.data_hash(&voter.url, revision, READ_TIMEOUT).await.ok()?;
-        Some((status.release.version, hash))
+        (own != theirs && version == their_version).then_some(own.revision)
     }
 
     async fn stored_hashes(&self, voter: &Voter) -> Option<(String, Vec<DataHash>)> {
@@ -250,27 +226,8 @@ impl Comparer {
     }
 }
 
-/// The result for a pair. `None` if it was not compared, which includes hashes that differ for an unknown cause.
-fn conclude(reads: &AlternatingReads, by_hash: Result<Option<Found>, Failure>) -> Option<Found> {
-    let by_revision = match reads.agreement()? {
-        Agreement::Differs => Likeness::OtherRevision,
-        Agreement::Agrees if reads.is_proven() => Likeness::SameRevision,
-        Agreement::Agrees => Likeness::Unproven,
-    };
-    by_hash.ok()?.or(Some((by_revision, reads.highest_revision())))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn equal_revisions_are_no_agreement_if_a_difference_of_the_hashes_is_unexplained() {
-        let mut reads = AlternatingReads::default();
-        reads.alternate([(), ()], true, |()| async { Some(7) }).await;
-        assert_eq!(conclude(&reads, Ok(None)), Some((Likeness::SameRevision, 7)));
-        let other = Some((Likeness::OtherHash, 5));
-        assert_eq!(conclude(&reads, Ok(other)), other);
-        assert_eq!(conclude(&reads, Err(Failure::Unknown("timed out".into()))), None);
-    }
+async fn pair<'v>(one: &Voter, other: &'v Voter, scope: Scope<'_>) -> (&'v Voter, Option<Found>) {
+    let found = muster_compare::compare(one, other, scope).await;
+    let found = found.inspect_err(|error| tracing::debug!(%error, "cannot compare {} with {}", one.url, other.url));
+    (other, found.ok())
 }

@@ -6,11 +6,11 @@
 mod compare;
 mod schedule;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use muster_api::crd::sick_member::SickMemberPolicy;
 use muster_api::protocol::status_report::DataHash;
-use muster_membership::comparison::{Comparison, Verdict};
+use muster_membership::comparison::{Comparison, Hashed, Verdict};
 use muster_membership::{Difference, Observed, Repair, Time, Turn};
 use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinSet;
@@ -30,6 +30,8 @@ pub(crate) struct DataCheck {
     ctx: Arc<Context>,
     schedule: Schedule,
     difference: Option<Difference>,
+    /// The hashes for which clients have paused during that finding.
+    hashed: Arc<Mutex<Hashed>>,
     pending: Option<Pending>,
     /// Notified when a comparison has ended.
     ended: Arc<Notify>,
@@ -50,6 +52,7 @@ impl DataCheck {
             ctx: ctx.clone(),
             schedule: Schedule::default(),
             difference: None,
+            hashed: Arc::default(),
             pending: None,
             ended,
         }
@@ -63,7 +66,8 @@ impl DataCheck {
             self.difference
                 .take_if(|found| observed.disk.wal != Some(found.identity));
         }
-        let plan = match self.ctx.launcher.state().phase {
+        let launcher = self.ctx.launcher.state();
+        let plan = match launcher.phase {
             LauncherPhase::Running { plan, .. } => Some(plan),
             _ => None,
         };
@@ -72,7 +76,7 @@ impl DataCheck {
         self.pending
             .take_if(|pending| is_stopping || Some(pending.plan) != plan);
         self.take_result(now);
-        if let Some(run) = plan.and_then(|plan| run(observed, plan, now)) {
+        if let Some(run) = plan.and_then(|plan| run(observed, plan, launcher.has_served, now)) {
             let claimed_at = match member.memory.repair_turn {
                 Some(Turn::Claimed(at)) => Some(at),
                 _ => None,
@@ -80,7 +84,7 @@ impl DataCheck {
             let hashes = hashes.result_of(Some(run.identity));
             self.schedule.note(run, hashes.differs_at, claimed_at, now);
             if self.pending.is_none() && !is_stopping && self.schedule.begins(now) {
-                self.begin(observed, run, hashes.hashes, now);
+                self.begin(member, run, hashes.hashes, now);
             }
         }
         member.observed.difference.clone_from(&self.difference);
@@ -92,7 +96,7 @@ impl DataCheck {
         self.difference.as_ref().map(|difference| difference.revision)
     }
 
-    /// Whether the member has resumed, and the time for its first verdict is still running.
+    /// Whether the member has resumed, and its first verdict is still awaited.
     pub(crate) fn is_unverified(&self) -> bool {
         self.schedule.is_unverified(self.ctx.now())
     }
@@ -102,14 +106,22 @@ impl DataCheck {
         self.schedule.due().filter(|due| *due > now)
     }
 
-    fn begin(&mut self, observed: &Observed, run: Run, own_hashes: Vec<DataHash>, now: Time) {
+    fn begin(&mut self, member: &LocalMember, run: Run, own_hashes: Vec<DataHash>, now: Time) {
+        if self.difference.is_none() {
+            self.hashed = Arc::default();
+        }
+        let is_first = self.schedule.lacks_first_verdict();
         let comparer = Comparer {
             ctx: self.ctx.clone(),
             own: run.identity,
-            list: observed.local_list.clone(),
+            list: member.observed.local_list.clone(),
             own_hashes,
             earlier: self.difference.clone(),
             is_thorough: self.schedule.needs_hashes() || self.difference.is_some(),
+            resumed_at: if is_first { member.resumed_at } else { None },
+            has_claimed: member.memory.repair_turn.is_some(),
+            hashed: self.hashed.clone(),
+            hashing: Notify::new(),
         };
         let (sender, result) = oneshot::channel();
         let ended = self.ended.clone();
@@ -135,8 +147,17 @@ impl DataCheck {
         };
         let plan = pending.plan;
         self.pending = None;
+        let saw_difference = comparison
+            .as_ref()
+            .is_some_and(|comparison| !comparison.differing().is_empty());
         let verdict = comparison.map_or(Verdict::Open, |comparison| comparison.judge(self.difference.as_ref()));
         self.schedule.note_verdict(&verdict, now);
+        if verdict == Verdict::Open && !saw_difference && self.schedule.gives_up() {
+            tracing::warn!(
+                "cannot compare this member's data with the other members', so its pod turns ready without that"
+            );
+            _ = self.ctx.launcher.send(FromAgent::Admit { plan });
+        }
         match verdict {
             Verdict::Open => {
                 if let Some(difference) = &mut self.difference {
@@ -177,13 +198,19 @@ impl DataCheck {
     }
 }
 
-/// `None` unless the member is a voter with a leader.
-fn run(observed: &Observed, plan: u64, now: Time) -> Option<Run> {
-    let status = observed.local.fresh(now).filter(|status| !status.learner)?;
+/// `None` unless the member is a voter with a leader. An etcd that `has_served` counts even if this agent gets no response from it, as with
+/// a wrong password, because its pod waits until the comparisons have failed.
+fn run(observed: &Observed, plan: u64, has_served: bool, now: Time) -> Option<Run> {
+    let (identity, leader) = match observed.local.fresh(now) {
+        Some(status) if !status.learner && status.leader.is_some() => (status.identity, status.leader),
+        None if has_served => (observed.disk.wal?, None),
+        _ => return None,
+    };
     Some(Run {
-        identity: status.identity,
+        identity,
         plan,
-        leader: status.leader?,
+        leader,
         has_resumed: observed.first_start.is_none(),
+        has_served,
     })
 }

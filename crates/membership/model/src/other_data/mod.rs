@@ -22,8 +22,8 @@ const AFTER_CLAIM: Time = Time(NOW.0 - 1);
 pub enum Bug {
     /// A member does not report its claim to set its data aside.
     HidesItsClaim,
-    /// A comparison that saw no difference counts as a proof.
-    TrustsLuck,
+    /// Equal events count as a proof.
+    TrustsEvents,
     /// A member does not report that it is outvoted.
     HidesTheFinding,
 }
@@ -137,13 +137,13 @@ impl World {
             .find(|copy| copies.clone().filter(|other| other == copy).count() >= needed)
     }
 
-    /// A comparison by this seat's agent. With `is_lucky`, writes hide the differences between the others.
-    fn compare(&self, number: usize, is_lucky: bool) -> Option<Self> {
+    /// A comparison by this seat's agent. If it `lacks_hashes`, the others have the same events, whatever their data.
+    fn compare(&self, number: usize, lacks_hashes: bool) -> Option<Self> {
         let seat = &self.seats[number];
         if seat.etcd != Etcd::Runs || seat.decided.is_some() || matches!(seat.notes.repair_turn, Some(Turn::Taken(_))) {
             return None;
         }
-        let verdict = self.comparison(number, is_lucky).judge(seat.difference.as_ref());
+        let verdict = self.comparison(number, lacks_hashes).judge(seat.difference.as_ref());
         let mut next = self.clone();
         let seat = &mut next.seats[number];
         match verdict {

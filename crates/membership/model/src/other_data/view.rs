@@ -29,17 +29,17 @@ impl World {
         }
     }
 
-    pub(super) fn comparison(&self, own: usize, is_lucky: bool) -> Comparison {
+    pub(super) fn comparison(&self, own: usize, lacks_hashes: bool) -> Comparison {
         let likeness = |one: usize, other: usize| {
-            let is_hidden = is_lucky && one != own && other != own;
-            if self.seats[one].data == self.seats[other].data {
-                Likeness::SameRevision
-            } else if !is_hidden {
-                Likeness::OtherRevision
-            } else if self.bug == Some(Bug::TrustsLuck) {
-                Likeness::SameRevision
+            let is_unhashed = lacks_hashes && one != own && other != own;
+            if !is_unhashed && self.seats[one].data == self.seats[other].data {
+                Likeness::SameHash
+            } else if !is_unhashed {
+                Likeness::Differs
+            } else if self.bug == Some(Bug::TrustsEvents) {
+                Likeness::SameHash
             } else {
-                Likeness::Unproven
+                Likeness::SameEvents
             }
         };
         let pairs = self

@@ -58,7 +58,7 @@ fn each_deliberate_bug_breaks_its_invariant() {
     for (bug, copies, events, broken) in [
         (Bug::HidesItsClaim, [1, 0, 0], events(0, 1, None), "the quorum is lost"),
         (
-            Bug::TrustsLuck,
+            Bug::TrustsEvents,
             [0, 1, 2],
             events(0, 0, None),
             "that no majority has outvoted",

@@ -15,11 +15,9 @@ pub struct Difference {
     pub revision: i64,
     /// The members that were found to have other data.
     pub from: BTreeSet<MemberId>,
-    /// Whether only hashes showed it, so that equal revisions cannot end it.
-    pub by_hash: bool,
     /// The other voters that were last found to be a majority with the same data. Empty if there is none, as in a tie.
     pub majority: BTreeSet<MemberId>,
-    /// When the last comparison began, if it proved that `majority` agrees.
+    /// When the last comparison began, if the hashes of `majority` are equal.
     pub proven_at: Option<Time>,
 }
 

@@ -13,6 +13,8 @@ const SPARE: &str = "/spare/";
 /// The metrics with the size of a member's file, and with its bytes in use.
 const FILE_BYTES: &str = "etcd_mvcc_db_total_size_in_bytes";
 const BYTES_IN_USE: &str = "etcd_mvcc_db_total_size_in_use_in_bytes";
+/// The metric with the number of hashes for which etcd has read its whole database.
+pub(crate) const COMPUTED_HASHES: &str = "etcd_mvcc_hash_rev_duration_seconds_count";
 
 /// Writes keys with random values through the leader.
 pub(crate) async fn fill(cluster: &Cluster<'_>, prefix: &str, keys: u32, value_bytes: u32) -> Result<()> {

@@ -11,7 +11,7 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::scenarios::shared::many_keys::{fill, metric};
+use crate::scenarios::shared::many_keys::{COMPUTED_HASHES, fill, metric};
 use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::{etcd_of, patch, revision};
 use crate::wait::{secs, until};
@@ -28,7 +28,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(
         Hard,
         "wrong-data-large",
-        "the same in a large database, whose hashes are compared one compaction later, so that etcd never computes one",
+        "the same in a large database, whose hashes are compared one compaction later, so that etcd computes one only to prove the majority",
         wrong_data_large
     )
     .every_version()
@@ -48,8 +48,6 @@ const WRITTEN: &str = "a thousand and one";
 const READ: &str = "a thousand and two";
 /// The time in which every agent has checked its member's hashes once.
 const CHECK_SECONDS: u64 = 75;
-/// The metric with the number of hashes for which etcd has read its whole database.
-const COMPUTED_HASHES: &str = "etcd_mvcc_hash_rev_duration_seconds_count";
 
 async fn wrong_data(cx: &Ctx) -> Result<()> {
     replaced(cx, false).await
@@ -78,7 +76,8 @@ async fn wrong_data_large(cx: &Ctx) -> Result<()> {
     ensure!(status["differsAt"] == first, "expected revision {first}: {status}");
     for pod in cluster.pods().await?.into_values() {
         let computed = metric(&pod.ip.context("no address")?, COMPUTED_HASHES).await?;
-        ensure!(computed == 0.0, "{} has computed {computed} hashes", pod.name);
+        let expected = if pod.name == cluster.seat(liar) { 0.0 } else { 1.0 };
+        ensure!(computed == expected, "{} has computed {computed} hashes", pod.name);
     }
     patch(&cluster, &serde_json::json!({ "sickMemberPolicy": "Restart" })).await?;
     has_new_member(&cluster, &before, liar).await
