@@ -268,11 +268,13 @@ impl Launch {
         match event {
             LinkEvent::Connected(link) => {
                 self.link = Some(link);
+                self.readiness.send_modify(|now| now.note_agent(true));
                 self.undrain_at = None;
                 self.send_hello();
             }
             LinkEvent::Lost => {
                 self.link = None;
+                self.readiness.send_modify(|now| now.note_agent(false));
                 let drained = self.readiness.borrow().draining;
                 self.undrain_at = drained.then(|| Instant::now() + UNDRAIN_AFTER);
             }

@@ -3,7 +3,8 @@
 //! Services route by readiness, so a leaving member must become unready while it still serves its existing clients.
 //! etcd has no such state, so the launcher serves the probe. It reports etcd's own readiness, unless the agent is
 //! draining the pod or etcd is stopping or stopped. The launcher is PID 1 of the container, so the probe works without
-//! the agent. After a resumption it waits for the agent to compare the member's data, but only for [`TIME_TO_VERIFY`].
+//! the agent. After a resumption it waits for the agent to compare the member's data, but only while the agent is connected,
+//! and for [`TIME_TO_VERIFY`] at most.
 //!
 //! Kubernetes 1.37 deletes an unready pod that its rollout has yet to replace. If the data is in such a pod, the agent therefore has it kept
 //! ready. Only a withdrawal overrides that, and the agent withdraws only if a quorum serves without this member.
@@ -57,6 +58,11 @@ pub(crate) struct Readiness {
     /// The time before which no check counts as successful.
     withdrawn_until: Option<Instant>,
     hold: Option<Hold>,
+    /// True if an agent is connected, however slow it is.
+    has_agent: bool,
+    /// True if this etcd has reported ready, and if the connected agent was told so.
+    has_served: bool,
+    is_announced: bool,
     /// True if the agent wants the pod to stay ready once it is.
     keeps_ready: bool,
     /// True if it has been ready since that order, and since the last withdrawal.
@@ -70,8 +76,6 @@ struct Hold {
     plan: u64,
     /// The end of the wait, once etcd serves.
     until: Option<Instant>,
-    /// Whether the agent was told that etcd serves.
-    is_announced: bool,
 }
 
 impl Readiness {
@@ -81,15 +85,12 @@ impl Readiness {
         (self.runs, self.ready, self.misses, self.stopping) = (runs, false, 0, false);
         self.withdrawn_until = None;
         self.hold = None;
+        (self.has_served, self.is_announced) = (false, false);
     }
 
     /// Keeps the etcd of this plan, if there is one, unready until it is admitted.
     pub(super) fn hold(&mut self, plan: Option<u64>) {
-        self.hold = plan.map(|plan| Hold {
-            plan,
-            until: None,
-            is_announced: false,
-        });
+        self.hold = plan.map(|plan| Hold { plan, until: None });
     }
 
     /// Ends the hold of this plan's etcd.
@@ -105,9 +106,12 @@ impl Readiness {
 
     /// Records that the agent was told that etcd serves.
     pub(super) fn note_announced(&mut self) {
-        if let Some(hold) = &mut self.hold {
-            hold.is_announced = true;
-        }
+        self.is_announced = true;
+    }
+
+    /// Records that an agent has connected, or is gone.
+    pub(super) fn note_agent(&mut self, is_connected: bool) {
+        (self.has_agent, self.is_announced) = (is_connected, false);
     }
 
     /// Records that etcd was signaled to shut down.
@@ -132,8 +136,9 @@ impl Readiness {
         let is_withdrawn = self.withdrawn_until.is_some_and(|until| Instant::now() < until);
         if ready {
             let now = Instant::now();
-            self.hold
-                .take_if(|hold| *hold.until.get_or_insert(now + TIME_TO_VERIFY) <= now);
+            let is_overdue = |hold: &mut Hold| *hold.until.get_or_insert(now + TIME_TO_VERIFY) <= now;
+            self.hold.take_if(|hold| is_overdue(hold) || !self.has_agent);
+            self.has_served = true;
         }
         if ready && !is_withdrawn {
             (self.ready, self.misses) = (true, 0);
@@ -164,10 +169,9 @@ impl Readiness {
     }
 }
 
-/// Returns once an etcd that is held serves, and the agent has not been told. The agent may be in a long backoff by then.
+/// Returns once etcd has begun to serve, and the agent has not been told. The agent may be in a long backoff by then.
 pub(super) async fn until_serving_unannounced(readiness: &mut watch::Receiver<Readiness>) {
-    let is_due = |hold: &Hold| hold.until.is_some() && !hold.is_announced;
-    _ = readiness.wait_for(|now| now.hold.as_ref().is_some_and(is_due)).await;
+    _ = readiness.wait_for(|now| now.has_served && !now.is_announced).await;
 }
 
 /// Polls etcd's readiness until the future is dropped.
@@ -333,10 +337,27 @@ mod tests {
         assert!(is_ready(&readiness.borrow()));
     }
 
+    /// An etcd that has resumed beside an agent, with the plan 7.
+    fn held() -> watch::Sender<Readiness> {
+        let readiness = running();
+        readiness.send_modify(|now| now.note_agent(true));
+        readiness.send_modify(|now| now.hold(Some(7)));
+        readiness
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_resumed_etcd_is_ready_once_its_agent_is_gone() {
+        let readiness = held();
+        record(check_of(0, true), &readiness).await;
+        assert!(!is_ready(&readiness.borrow()));
+        readiness.send_modify(|now| now.note_agent(false));
+        record(check_of(0, true), &readiness).await;
+        assert!(is_ready(&readiness.borrow()));
+    }
+
     #[tokio::test(start_paused = true)]
     async fn a_resumed_etcd_is_ready_once_it_is_admitted() {
-        let readiness = running();
-        readiness.send_modify(|now| now.hold(Some(7)));
+        let readiness = held();
         record(check_of(0, true), &readiness).await;
         until_serving_unannounced(&mut readiness.subscribe()).await;
         readiness.send_modify(|now| now.admit(6));
@@ -346,10 +367,9 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn without_a_verdict_it_is_ready_five_seconds_after_it_serves() {
-        let readiness = running();
-        readiness.send_modify(|now| now.hold(Some(7)));
-        for (seconds, serves, ready) in [(60, false, false), (0, true, false), (3, true, false), (2, true, true)] {
+    async fn without_a_verdict_it_is_ready_a_minute_after_it_serves() {
+        let readiness = held();
+        for (seconds, serves, ready) in [(60, false, false), (0, true, false), (59, true, false), (1, true, true)] {
             record(check_of(seconds, serves), &readiness).await;
             assert_eq!(is_ready(&readiness.borrow()), ready, "{seconds}");
         }

@@ -82,8 +82,8 @@ pub const TIME_TO_CONNECT: Duration = Duration::from_secs(5);
 pub(crate) const TIME_TO_END: Duration = Duration::from_secs(15);
 /// How long after the start of a comparison its member may still set its data aside. The comparison and etcd's shutdown take part of that.
 pub(crate) const TIME_TO_SET_ASIDE: Duration = Duration::from_secs(60);
-/// How long a member that has resumed from its volume stays out of the Service without the verdict of a comparison.
-pub const TIME_TO_VERIFY: Duration = Duration::from_secs(5);
+/// How long a member that has resumed from its volume stays out of the Service at most, while its agent has no verdict.
+pub const TIME_TO_VERIFY: Duration = Duration::from_secs(60);
 /// Time after which a leader should count the members that follow it as connected.
 pub(crate) const TIME_TO_COUNT_AS_CONNECTED: Duration = Duration::from_secs(15);
 /// Time that the restart of a new learner gets to take effect before another agent may promote the learner.
