@@ -198,7 +198,7 @@ async fn snapshot(
     save::take(store, choice, auth, &arguments, ctx.patience, &ctx.shutdown).await
 }
 
-/// The watched member as the source, unless its revision differs from the majority's. The operator then takes it out of the endpoints.
+/// The watched member as the source, unless its data differs from the majority's. The operator then takes it out of the endpoints.
 async fn choose_watched(arguments: &ArchiveArguments, watched: &Url) -> Result<SourceChoice, BackupError> {
     let all = etcd::find(&arguments.endpoints, &arguments.certificates, None).await?;
     let source = etcd::find(std::slice::from_ref(watched), &arguments.certificates, None).await?;

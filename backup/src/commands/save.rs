@@ -69,7 +69,7 @@ async fn save(
 ) -> Result<SavedSnapshot, BackupError> {
     let mut pruned = vec![];
     let mut snapshot = loop {
-        let choice = unless(shutdown, choose(arguments, patience)).await?;
+        let choice = unless(shutdown, choose(arguments)).await?;
         let upcoming = describe(&choice, arguments, Timestamp::now());
         match take(store, choice, None, arguments, patience, shutdown).await {
             Err(full) if full.reason == Reason::StoreFull => {
@@ -161,7 +161,7 @@ fn describe(choice: &SourceChoice, arguments: &SaveArguments, at: Timestamp) -> 
 }
 
 /// Chooses a member of the majority to take the snapshot from, and compares its hash with another member's.
-async fn choose(arguments: &SaveArguments, patience: Duration) -> Result<SourceChoice, BackupError> {
+async fn choose(arguments: &SaveArguments) -> Result<SourceChoice, BackupError> {
     let password = arguments
         .password_file
         .as_ref()
@@ -175,7 +175,7 @@ async fn choose(arguments: &SaveArguments, patience: Duration) -> Result<SourceC
         members = etcd::keep_majority(members, arguments.endpoints.len()).await?;
     }
     let choice = etcd::choose(members).await?;
-    etcd::compare(&choice.source, &choice.others, patience).await?;
+    etcd::check_hash(&choice).await?;
     Ok(choice)
 }
 
@@ -201,7 +201,7 @@ async fn transfer(
     };
     let moved = unless(shutdown, futures::future::try_join(fill, upload.send(reader))).await;
     let good = match (moved, trial) {
-        (Ok((received, ())), Some(trial)) => unless(shutdown, trial.run(source, patience))
+        (Ok((received, ())), Some(trial)) => unless(shutdown, trial.run(source))
             .await
             .map(|verified| (received, verified)),
         (moved, _) => moved.map(|(received, ())| (received, false)),

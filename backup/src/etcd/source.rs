@@ -3,9 +3,10 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use etcd_client::{Certificate, Client, ConnectOptions, GetOptions, Identity, TlsOptions};
+use etcd_client::{Certificate, Client, ConnectOptions, Identity, TlsOptions};
 use futures::future::join_all;
 use muster_api::{HexId, Reason};
+use muster_membership::{ClusterId, MemberId};
 use url::Url;
 
 use super::error_message;
@@ -46,22 +47,46 @@ impl SourceStatus {
     }
 }
 
+impl muster_compare::Member for LiveMember {
+    fn identity(&self) -> muster_membership::Identity {
+        muster_membership::Identity {
+            member: MemberId(self.status.id),
+            cluster: ClusterId(self.status.cluster.0),
+        }
+    }
+
+    async fn ask<T: Send, F>(
+        &self,
+        within: Duration,
+        request: impl FnOnce(Client) -> F + Clone + Send + Sync,
+    ) -> Result<T, String>
+    where
+        F: Future<Output = Result<T, etcd_client::Error>> + Send,
+    {
+        // The future is large, and a comparison would otherwise contain many of them.
+        let answer = tokio::time::timeout(within, Box::pin(request(self.client.clone()))).await;
+        let answer = answer.map_err(|_| format!("{}: timed out after {} s", self.url, within.as_secs()))?;
+        answer.map_err(|error| format!("{}: {}", self.url, error_message(&error)))
+    }
+}
+
+impl AsRef<Self> for LiveMember {
+    fn as_ref(&self) -> &Self {
+        self
+    }
+}
+
 impl LiveMember {
     /// The revision from a linearizable read, which a lagging or partitioned member does not answer.
     pub(super) async fn confirmed_revision(&self) -> Option<i64> {
-        let options = GetOptions::new().with_keys_only().with_limit(1);
-        let mut client = self.client.clone();
-        let answer = tokio::time::timeout(STATUS, client.get("\0", Some(options))).await;
-        let header = answer.ok()?.ok()?.take_header()?;
-        // The client reconnects by itself, and a rollback gives the address to another cluster.
-        (header.cluster_id() == self.status.cluster.0).then(|| header.revision())
+        muster_compare::revision(self).await.ok()
     }
 
     /// The member's local revision.
     ///
     /// # Errors
     /// The member no longer responds.
-    async fn own_revision(&self) -> Result<i64, BackupError> {
+    pub(super) async fn own_revision(&self) -> Result<i64, BackupError> {
         let mut client = self.client.clone();
         let status = tokio::time::timeout(STATUS, client.status()).await;
         let header = status

@@ -14,6 +14,8 @@ use etcd_client::{Certificate, Identity, TlsOptions};
 use muster_api::Reason;
 use muster_api::protocol::environment::{is_etcd_flag, is_proxy, is_tool_flag};
 use muster_api::protocol::image::{self, ETCDUTL, GUIDE, PROGRAMS};
+use muster_compare::{Hashes, Pause};
+use muster_membership::comparison::Likeness;
 use rcgen::{CertificateParams, DnType, KeyPair};
 use serde_json::Value;
 use tempfile::TempDir;
@@ -69,7 +71,7 @@ impl Trial {
     ///
     /// # Errors
     /// etcd does not start, or its data differs.
-    pub(crate) async fn run(self, source: &LiveMember, patience: Duration) -> Result<bool, BackupError> {
+    pub(crate) async fn run(self, source: &LiveMember) -> Result<bool, BackupError> {
         let dropped = unwanted_variables().join(", ");
         if !dropped.is_empty() {
             tracing::info!("not passing these environment variables to etcd and etcdutl: {dropped}");
@@ -95,12 +97,13 @@ impl Trial {
         let tls = self.certify_root()?;
         let mut etcd = self.start(&data, &url)?;
         let tried = self.serving(&mut etcd, &url, tls).await?;
-        match etcd::agree(&tried, source, patience).await {
-            Ok(true) => {
+        let hashes = Hashes::at(tried.own_revision().await?);
+        match hashes.compare(&tried, source, Pause::Brief).await {
+            Ok(Likeness::SameHash) => {
                 tracing::info!("snapshot verified: etcd started, and its data matches {}", source.url);
                 Ok(true)
             }
-            Ok(false) => Err(failed(&format!("its data differs from {}", source.url))),
+            Ok(_) => Err(failed(&format!("its data differs from {}", source.url))),
             Err(why) => {
                 tracing::warn!("snapshot not verified: etcd started, but its data was not compared: {why}");
                 Ok(false)

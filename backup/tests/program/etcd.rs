@@ -40,6 +40,8 @@ pub(crate) struct Member {
     pub(crate) cut_off: bool,
     pub(crate) cluster: u64,
     pub(crate) revision: u64,
+    /// The key that this revision has written.
+    pub(crate) last_key: &'static str,
     /// The alarm that its Status has.
     pub(crate) alarm: &'static str,
     /// How long its Status takes.
@@ -79,6 +81,7 @@ pub(crate) fn member(snapshot: Bytes) -> Member {
         cut_off: false,
         cluster: 5,
         revision: REVISION,
+        last_key: "key",
         alarm: "",
         delay: Duration::ZERO,
     }
@@ -96,7 +99,10 @@ impl Member {
                     let member = member.clone();
                     async move {
                         let path = request.uri().path().to_owned();
-                        _ = request.into_body().collect().await;
+                        // The requests of a watch never end.
+                        if !path.ends_with("/Watch") {
+                            _ = request.into_body().collect().await;
+                        }
                         if path.ends_with("/Status") {
                             tokio::time::sleep(member.delay).await;
                         }
@@ -126,13 +132,21 @@ impl Member {
                     number(4, self.leader),
                     applied,
                     bytes(8, self.alarm.as_bytes()),
+                    number(9, self.size),
                     learner,
                 ];
                 stream::iter([status.concat()]).boxed()
             }
             "HashKV" => stream::iter([[header, number(2, self.hash), number(3, self.compacted)].concat()]).boxed(),
             "Range" if self.cut_off => stream::empty().boxed(),
-            "Range" => stream::iter([header]).boxed(),
+            "Range" => stream::iter([[header, number(4, 1)].concat()]).boxed(),
+            "Watch" => {
+                let event = bytes(
+                    2,
+                    &[bytes(1, self.last_key.as_bytes()), number(3, self.revision)].concat(),
+                );
+                stream::iter([[header, bytes(11, &event)].concat()]).boxed()
+            }
             "Snapshot" => self.parts(),
             other => panic!("nobody should ask for {other}"),
         };

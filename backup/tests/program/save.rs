@@ -133,6 +133,23 @@ async fn a_member_whose_revision_is_not_the_majoritys_gives_no_snapshot() {
 }
 
 #[tokio::test]
+async fn a_large_member_with_other_events_at_the_same_revision_gives_no_snapshot() {
+    let mut urls = Vec::new();
+    for (id, last_key, pages) in [(1, "other", 3), (2, "key", 2), (3, "key", 2)] {
+        let member = Member {
+            id,
+            leader: 2,
+            size: 2 << 30,
+            last_key,
+            ..member(snapshot(pages))
+        };
+        urls.push(member.start().await);
+    }
+    let saved = World::new().save(&urls.join(","), &[]).await;
+    assert_eq!(saved.size, snapshot(2).len() as u64);
+}
+
+#[tokio::test]
 async fn nothing_is_saved_if_revisions_differ_and_no_majority_is_known() {
     let (_socket, down) = closed_port();
     let with_one_down = format!("{},{down}", at_revisions(&[43, 42]).await);

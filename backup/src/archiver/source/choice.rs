@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use muster_api::HexId;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -14,8 +13,7 @@ use super::member::{EtcdFailure, Member};
 use crate::archiver::clock::Clock;
 use crate::archiver::recorder::Read;
 use crate::cli::ArchiveArguments;
-use crate::etcd::{self, Comparable, Verdict};
-use crate::formats::segment::Checkpoint;
+use crate::etcd::{self, LiveMember, Verdict};
 
 /// How long the first attempt waits for further members after a usable one has responded.
 const GRACE: Duration = Duration::from_millis(300);
@@ -23,38 +21,16 @@ const GRACE: Duration = Duration::from_millis(300);
 const FOR_MAJORITY: Duration = Duration::from_secs(10);
 /// The delay between comparisons that have asked all members.
 const PAUSE: Duration = Duration::from_secs(2);
-/// The size of the largest database that is hashed, in bytes. That blocks writes for about 60 ms.
-const LARGEST_HASHED: u64 = 32 << 20;
 
-/// A member that serves linearizable reads.
+/// A member that serves linearizable reads, with a connection for the watch and one for the comparison.
 struct Candidate {
     member: Member,
-    /// The result of its first read.
-    revision: i64,
-    hash: Option<Checkpoint>,
+    live: LiveMember,
 }
 
-impl Comparable for Candidate {
-    fn url(&self) -> &str {
-        self.member.url.as_str()
-    }
-
-    async fn read_revision(&self) -> Option<i64> {
-        self.member.revision().await.ok()
-    }
-
-    fn cluster(&self) -> HexId {
-        self.member.cluster
-    }
-
-    fn has_other_hash_than(&self, other: &Self) -> bool {
-        // As for the agents, members of different versions are compared by revisions alone.
-        if self.member.version != other.member.version {
-            return false;
-        }
-        // A hash covers the revisions after the last compaction.
-        let both = self.hash.zip(other.hash);
-        both.is_some_and(|(mine, theirs)| mine.compact_revision == theirs.compact_revision && mine.hash != theirs.hash)
+impl AsRef<LiveMember> for Candidate {
+    fn as_ref(&self) -> &LiveMember {
+        &self.live
     }
 }
 
@@ -76,7 +52,6 @@ pub(crate) async fn choose(
     let mut kept = loop {
         let mut candidates = serving(arguments, cluster, grace).await?;
         candidates.sort_by_key(|Candidate { member, .. }| (Some(&member.url) == failed, member.leads));
-        hash_if_small(&mut candidates).await;
         let is_last = grace.is_none() && Instant::now() >= deadline;
         match etcd::judge(candidates, arguments.endpoints.len()).await {
             Verdict::Majority(kept) => break kept,
@@ -104,11 +79,10 @@ async fn serving(
     let tls = &etcd::tls(&arguments.certificates).map_err(|error| EtcdFailure(error.to_string()))?;
     let ask = |url| async move {
         let member = Member::connect(url, tls.clone()).await?;
-        Ok::<_, EtcdFailure>(Candidate {
-            revision: member.revision().await?,
-            member,
-            hash: None,
-        })
+        let live = etcd::ask(url.as_str(), tls.clone(), None).await.map_err(EtcdFailure)?;
+        // This also fails if the address has gone to another cluster in between.
+        member.revision().await?;
+        Ok::<_, EtcdFailure>(Candidate { member, live })
     };
     let is_followed = |candidate: &Candidate| cluster.is_none_or(|id| id == candidate.member.cluster);
     let mut asked: FuturesUnordered<_> = arguments.endpoints.iter().map(ask).collect();
@@ -138,20 +112,4 @@ async fn serving(
         usable.retain(is_followed);
     }
     Ok(usable)
-}
-
-/// Hashes each member at a revision that all have, which finds copies that differ at equal revisions. Those that share a hash move to the front.
-async fn hash_if_small(candidates: &mut [Candidate]) {
-    let is_small = |candidate: &Candidate| candidate.member.size <= LARGEST_HASHED;
-    if candidates.len() < 2 || !candidates.iter().all(is_small) {
-        return;
-    }
-    let revisions = candidates.iter().map(|candidate| candidate.revision);
-    let revision = revisions.min().unwrap_or_default();
-    let hash = async |candidate: &mut Candidate| candidate.hash = candidate.member.hash(revision).await.ok();
-    join_all(candidates.iter_mut().map(hash)).await;
-    // A member that has just compacted, or gave no hash, differs from none. One whose hash is confirmed is the better choice.
-    let hashes: Vec<_> = candidates.iter().filter_map(|candidate| candidate.hash).collect();
-    let is_shared = |own: Checkpoint| hashes.iter().filter(|other| **other == own).count() > 1;
-    candidates.sort_by_key(|candidate| !candidate.hash.is_some_and(is_shared));
 }

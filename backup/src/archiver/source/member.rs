@@ -45,8 +45,6 @@ pub(crate) struct Member {
     /// Its etcd version, which changes only with a restart.
     pub(crate) version: String,
     pub(super) leads: bool,
-    /// Bytes of its database when it was connected.
-    pub(super) size: u64,
     channel: Channel,
 }
 
@@ -67,7 +65,6 @@ impl Member {
             cluster: HexId(0),
             version: String::new(),
             leads: false,
-            size: 0,
             channel: endpoint.connect_lazy(),
         };
         let status: StatusResponse = member.unchecked("/etcdserverpb.Maintenance/Status", ()).await?;
@@ -77,7 +74,6 @@ impl Member {
             return Err(member.failure("the member has a CORRUPT alarm"));
         }
         (member.cluster, member.leads) = (HexId(header.cluster_id), status.leader == header.member_id);
-        member.size = status.db_size;
         member.version.clone_from(&status.version);
         Ok(member)
     }

@@ -42,8 +42,6 @@ responses! {
     StatusResponse {
         #[prost(string, tag = "2")]
         pub(super) version: String,
-        #[prost(uint64, tag = "3")]
-        pub(super) db_size: u64,
         #[prost(uint64, tag = "4")]
         pub(super) leader: u64,
         #[prost(string, repeated, tag = "8")]
