@@ -9,6 +9,7 @@ mod early_compaction;
 mod faulty_disks;
 mod foreign_volume;
 mod full_database;
+mod hidden_differences;
 mod inconsistent_data;
 mod long_defragmentation;
 mod lost_record;
@@ -36,6 +37,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     earlier_cluster::SCENARIOS,
     uneven_copies::SCENARIOS,
     other_data::SCENARIOS,
+    hidden_differences::SCENARIOS,
     repairs::SCENARIOS,
     quota_and_defragmentation::SCENARIOS,
     early_compaction::SCENARIOS,

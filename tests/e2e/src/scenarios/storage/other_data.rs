@@ -38,8 +38,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-copies-report", "the same with sickMemberPolicy Report: no snapshot comes from that member, and an Event has the cure", reported_in_chart).needs(&[Tool::Helm]).within(600),
 ];
 
-const KEY: &str = "paid";
-const RIGHT: &str = "a thousand and one";
+pub(super) const KEY: &str = "paid";
+pub(super) const RIGHT: &str = "a thousand and one";
 pub(super) const ODD: &str = "a thousand and two";
 /// A login is an entry without a revision. Two of them among seat 0's own entries would make all revisions equal.
 const NO_OPS_WITH_LOGINS: u32 = 30;
@@ -332,7 +332,7 @@ pub(super) async fn restore_uneven<'a>(
 }
 
 /// Copies the volumes of three idle members, and changes the value in the databases of the first seats.
-async fn falsified<'a>(cluster: Cluster<'a>, values: &[&str]) -> Result<Copies<'a>> {
+pub(super) async fn falsified<'a>(cluster: Cluster<'a>, values: &[&str]) -> Result<Copies<'a>> {
     let (cx, copies) = (cluster.cx, Copies::new(cluster, 3)?);
     cx.causes(Reason::MembersDiffer);
     cluster.put_data("before").await?;
@@ -361,7 +361,12 @@ pub(super) async fn start_and_heal(
 }
 
 /// Waits until the `odd` seats have new members, and checks that their old data is where the Events say.
-async fn healed(cluster: &Cluster<'_>, copies: &Copies<'_>, before: &Settled, odd: &[u32]) -> Result<Settled> {
+pub(super) async fn healed(
+    cluster: &Cluster<'_>,
+    copies: &Copies<'_>,
+    before: &Settled,
+    odd: &[u32],
+) -> Result<Settled> {
     let (cx, began) = (cluster.cx, Instant::now());
     let notes = until("the data to be set aside", secs(120), async || {
         let notes = false_alarms::recorded(cx, Reason::DataSetAside).await?;
@@ -413,7 +418,7 @@ async fn new_members(cluster: &Cluster<'_>, before: &Settled, size: u32, odd: &[
 }
 
 /// Does `work` while clients read through the Service, each time on a new connection. None may get other data than the majority's.
-async fn reading<T>(cluster: &Cluster<'_>, work: impl Future<Output = Result<T>>) -> Result<T> {
+pub(super) async fn reading<T>(cluster: &Cluster<'_>, work: impl Future<Output = Result<T>>) -> Result<T> {
     let (address, reads) = (
         cluster.service_address().await?,
         RefCell::new(BTreeMap::<String, u32>::new()),
