@@ -73,8 +73,7 @@ impl Comparer {
     }
 
     async fn compare_voters(&self, began: Time) -> anyhow::Result<Comparison> {
-        let (voters, resumed_at) = tokio::join!(self.voters(), self.watchable_resumption());
-        let voters = voters?;
+        let (voters, resumed_at) = tokio::try_join!(self.voters(), self.watchable_resumption())?;
         let mut comparison = Comparison {
             own: self.own,
             voters: voters.keys().copied().collect(),
@@ -166,13 +165,18 @@ impl Comparer {
     }
 
     /// The revision of the resumption, unless too much has been written since, or the member has the leader's data by now.
-    async fn watchable_resumption(&self) -> Option<i64> {
-        let revision = self.resumed_at?;
-        let bytes = match self.ctx.etcd.status(&self.ctx.local_url(), READ_TIMEOUT).await {
-            Ok(status) if status.usage.used <= LARGEST_BACKLOG => status.usage.used,
-            _ => self.ctx.etcd_metrics(READ_TIMEOUT).await.ok()?.bytes_put()?,
+    async fn watchable_resumption(&self) -> anyhow::Result<Option<i64>> {
+        let Some(revision) = self.resumed_at else {
+            return Ok(None);
         };
-        (bytes <= LARGEST_BACKLOG).then_some(revision)
+        let status = self.ctx.etcd.status(&self.ctx.local_url(), READ_TIMEOUT).await?;
+        if status.usage.used <= LARGEST_BACKLOG {
+            return Ok(Some(revision));
+        }
+        let written = self.ctx.etcd_metrics(READ_TIMEOUT).await?.bytes_put();
+        Ok(written
+            .is_some_and(|bytes| bytes <= LARGEST_BACKLOG)
+            .then_some(revision))
     }
 
     /// Looks further if two members have the same events, and gave no hashes. Pairs take this step one after the other.
