@@ -163,7 +163,7 @@ spec:
                 description: |-
                   Source of a new cluster's initial data. Immutable, except for join.retire and
                   restore.job. You can remove it once status.bootstrapped is true. Default: the
-                  cluster starts empty.
+                  cluster starts empty, unless it finds its own backups.
                 nullable: true
                 properties:
                   join:
@@ -197,7 +197,8 @@ spec:
                     description: |-
                       Snapshot to bootstrap the cluster from. A restore never overwrites data: if the
                       volumes of an earlier cluster with this name exist, the cluster resumes from
-                      them. Default: the cluster starts empty.
+                      them. Default: the cluster starts empty, unless the store of one of its
+                      schedules has data of this namespace and name. It then waits for this field.
                     nullable: true
                     properties:
                       backupName:
@@ -6313,7 +6314,7 @@ spec:
           rule: >-
             size(self.metadata.name) <= 52 &&
             self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
-        - message: "spec.bootstrap cannot change, except for join.retire and restore.job: create a new EtcdCluster instead. You can remove it once status.bootstrapped is true (for join, after the external members have left)"
+        - message: "spec.bootstrap cannot change, except for join.retire and restore.job: create a new EtcdCluster instead. You can add restore while a new cluster waits because of its backups. You can remove it once status.bootstrapped is true (for join, after the external members have left)"
           rule: >-
             (((has(self.spec.bootstrap) && has(self.spec.bootstrap.restore)) ==
             (has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.restore)) &&
@@ -6352,7 +6353,12 @@ spec:
             has(self.spec.bootstrap.volumes)) && has(oldSelf.status.bootstrapped) && oldSelf.status.bootstrapped) ||
             ((has(self.spec.bootstrap) && has(self.spec.bootstrap.volumes)) &&
             !has(oldSelf.status.clusterID) && has(oldSelf.status.reason) && oldSelf.status.reason ==
-            'SeatRefused')))
+            'SeatRefused') || ((has(self.spec.bootstrap) && has(self.spec.bootstrap.restore)) &&
+            !(has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.restore)) &&
+            !(has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.join)) &&
+            !(has(oldSelf.spec.bootstrap) && has(oldSelf.spec.bootstrap.volumes)) && !has(oldSelf.status.clusterID)
+            && has(oldSelf.status.reason) && oldSelf.status.reason in ['ClusterLost',
+            'RestoreHeldUp'])))
         - fieldPath: .spec.agent.resources.requests
           message: >-
             spec.agent.resources.requests.cpu must be a number of CPUs such as 2, "0.5" or
