@@ -96,6 +96,20 @@ pub(crate) struct Scene {
 
 const START: Time = Time(1_000_000);
 
+/// The flag that a key stands for, and the word that sets it.
+fn flag<'o>(o: &'o mut Observed, key: &str) -> Option<(&'o mut bool, &'static str)> {
+    Some(match key {
+        "voter" => (&mut o.misses_a_voter, "missed"),
+        "disk" => (&mut o.disk_hangs, "hangs"),
+        "etcdutl" => (&mut o.lacks_etcdutl, "missing"),
+        "password" => (&mut o.lacks_password, "unusable"),
+        "watched record" => (&mut o.record_overwritten, "overwritten"),
+        "permissions" => (&mut o.awaits_permissions, "awaited"),
+        "retires" => (&mut o.retires, "yes"),
+        _ => return None,
+    })
+}
+
 impl Scene {
     pub(crate) fn new() -> Self {
         Self {
@@ -142,6 +156,10 @@ impl Scene {
         let (key, value) = line.split_once(':').ok_or(format!("`{line}` is not `key: value`"))?;
         let value = value.trim();
         let o = &mut self.o;
+        if let Some((flag, word)) = flag(o, key) {
+            *flag = value == word;
+            return Ok(());
+        }
         match key {
             "seat" => {
                 o.clone_from(&unknown(number(value)?));
@@ -161,14 +179,7 @@ impl Scene {
             "replicas" => o.replicas = Some(number(value)?),
             "leaderless" => o.leaderless_since = Some(since(value, self.now)?),
             "outage" => o.outage = (value != "none").then(|| value.to_owned()),
-            "voter" => o.misses_a_voter = value == "missed",
-            "disk" => o.disk_hangs = value == "hangs",
-            "etcdutl" => o.lacks_etcdutl = value == "missing",
-            "password" => o.lacks_password = value == "unusable",
-            "watched record" => o.record_overwritten = value == "overwritten",
-            "permissions" => o.awaits_permissions = value == "awaited",
             "store" => o.own_store = parse::store_listing(value)?,
-            "retires" => o.retires = value == "yes",
             "voters" => o.voters_since = Some(since(value, self.now)?),
             "unchanged" => o.view_since = Some(since(value, self.now)?),
             "published" => o.published = reading(value, published)?,

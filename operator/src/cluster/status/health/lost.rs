@@ -44,8 +44,16 @@ impl HealthInput<'_> {
         }
     }
 
+    /// The message about a new cluster that would start empty, and whose store cannot be listed.
+    pub(super) fn unlisted_store(&self) -> Option<&str> {
+        match self.start_hold_of_empty_volumes()? {
+            StartHold::Unlisted(message) => Some(message),
+            StartHold::EarlierData(_) => None,
+        }
+    }
+
     /// What keeps the cluster from starting empty, unless a volume has data. That comes first, whatever the store has.
-    pub(super) fn start_hold_of_empty_volumes(&self) -> Option<&StartHold> {
+    fn start_hold_of_empty_volumes(&self) -> Option<&StartHold> {
         let mut seats = self.current_seats();
         let has_data = seats.any(|seat| seat.member_id.is_some() || seat.phase == SeatPhase::Refused);
         if has_data || self.plan.size == 0 {

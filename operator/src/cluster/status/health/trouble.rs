@@ -6,7 +6,6 @@ use muster_api::crd::status::{Quorum, Role, SeatPhase, SeatStatus};
 use muster_api::reasons::cure::{Cure, Installer, Site};
 
 use super::HealthInput;
-use crate::cluster::plan::own_stores::StartHold;
 use crate::cluster::plan::rollout::RolloutHold;
 use crate::cluster::plan::size::SizeStep;
 use crate::k8s::diagnose::Obstacle;
@@ -72,11 +71,8 @@ impl HealthInput<'_> {
         if let Some(held) = self.held() {
             return Some(held);
         }
-        if let Some(message) = self.awaited_snapshot {
+        if let Some(message) = self.awaited_snapshot.or_else(|| self.unlisted_store()) {
             return trouble(Reason::RestoreHeldUp, message.to_owned());
-        }
-        if let Some(StartHold::Unlisted(message)) = self.start_hold_of_empty_volumes() {
-            return trouble(Reason::RestoreHeldUp, message.clone());
         }
         let noted = self.cluster.certificates.as_ref();
         if let Some((noted, problem)) = noted.and_then(|noted| Some((noted, noted.problem.as_ref()?))) {
