@@ -109,7 +109,11 @@ async fn follow_each_choice(installation: Installation<'_>) -> Result<()> {
     backed_up.save_and_lose().await?;
 
     backed_up.apply(false, |_| {}).await?;
-    backed_up.waits("Secret").await?;
+    let cause = match backed_up.installation.helm {
+        Some(_) => "Secret does not exist",
+        None => r#"secret "store" not found"#,
+    };
+    backed_up.waits(cause).await?;
     store_secret(cluster.cx).await?;
     plugin.follow_first(&backed_up.waits("earlier cluster ").await?).await?;
     cluster.converged(3, secs(180)).await?;

@@ -107,7 +107,11 @@ impl<'a> Installation<'a> {
         until(&format!("doctor to say {words:?}"), secs(seconds), async || {
             let output = self.plugin.run(&format!("doctor {}", self.cluster.name())).await?;
             let said = String::from_utf8_lossy(&output.stdout).into_owned();
-            ensure!(output.status.code() == Some(4) && said.contains(words), "{output:?}");
+            let unwrapped = Vec::from_iter(said.split_whitespace()).join(" ");
+            ensure!(
+                output.status.code() == Some(4) && unwrapped.contains(words),
+                "{output:?}"
+            );
             Ok(said)
         })
         .await

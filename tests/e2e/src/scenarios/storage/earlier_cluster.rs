@@ -25,8 +25,6 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 /// Installs a cluster of three with the data `present`, whose seat 0 then gets the volume of an earlier single member with this `password`.
 async fn mix(installation: &Installation<'_>, password: &str) -> Result<()> {
     let (cluster, cx) = (&installation.cluster, installation.cluster.cx);
-    // Its rule of one cluster ID does not hold.
-    cx.watch.pause(true);
     let values = format!(",replicaCount=1,auth.rbac.rootPassword={password}");
     installation.install_with(&values, json!({ "size": 1 })).await?;
     let first = match installation.helm {
@@ -35,6 +33,8 @@ async fn mix(installation: &Installation<'_>, password: &str) -> Result<()> {
     };
     first.converged(1, secs(120)).await?;
     first.put_data("earlier").await?;
+    // Its rule of one cluster ID does not hold from here on.
+    cx.watch.pause(true);
     let earlier = installation.volumes().await?.remove(0);
     let retain = json!({ "persistentVolumeReclaimPolicy": "Retain" });
     installation.patch_volume(&earlier, retain).await?;
@@ -142,7 +142,7 @@ async fn other_password(cx: &Ctx) -> Result<()> {
         etcd_of(cluster, 0).map(drop)
     })
     .await?;
-    replace_pods(cluster, &[1, 2]).await?;
+    signal(cluster, "kill", &[1, 2]).await?;
     reports(cluster, 0, "etcd stays stopped").await?;
     recorded_one_serves(cluster).await?;
     keep_the_recorded_one(&installation).await
@@ -171,7 +171,7 @@ async fn return_early(installation: &Installation<'_>) -> Result<()> {
     .await?;
 
     signal(cluster, "stop", &[0]).await?;
-    replace_pods(cluster, &[1, 2]).await?;
+    signal(cluster, "kill", &[1, 2]).await?;
     // The frozen processes need a moment to end.
     tokio::time::sleep(secs(2)).await;
     // This is longer than a seat waits under a record that may be stale.

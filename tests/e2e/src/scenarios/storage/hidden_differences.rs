@@ -14,7 +14,7 @@ use crate::ctx::Ctx;
 use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::many_keys::{COMPUTED_HASHES, fill, metric};
-use crate::scenarios::shared::steps::{endpoints_are, etcd_of};
+use crate::scenarios::shared::steps::etcd_of;
 use crate::wait::{holds, secs, until};
 use crate::{etcd, false_alarms, procs};
 
@@ -69,7 +69,8 @@ async fn missing_write(cx: &Ctx) -> Result<()> {
     cx.fault_at_end(&format!("delay {pod} 0"));
     cx.fault(&format!("delay {pod} 30")).await?;
     etcd_of(&cluster, 0)?.signal(Signal::KILL)?;
-    endpoints_are(cx, cluster.name(), &["demo-1", "demo-2"]).await?;
+    let unready = "wait pod/demo-0 --for=condition=Ready=false --timeout=60s";
+    cx.kubectl.run_line(unready).await?;
     let healing = async {
         cx.fault(&format!("cont {pod} agent")).await?;
         let copies = Copies::new(cluster, 3)?;

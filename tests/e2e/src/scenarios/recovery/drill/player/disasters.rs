@@ -130,6 +130,9 @@ impl Player<'_> {
             let said = steps::reason(&cluster, "Stalled", "ClusterLost", 180).await?;
             steps::run_offered(cluster.cx, &said).await?;
             self.commands.push(Command::Kubectl(steps::offered(&said)?));
+        } else if origin == Origin::Nothing {
+            let said = steps::reason(&cluster, "Stalled", "ClusterLost", 180).await?;
+            self.plugin.follow(&said, "abandoned").await?;
         }
         if matches!(origin, Origin::Latest | Origin::End) && self.is_ambiguous().await? {
             let has_rivals = !self.clients.ledger.has_one_origin();
