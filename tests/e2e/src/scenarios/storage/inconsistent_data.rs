@@ -145,6 +145,8 @@ async fn write_and_falsify(cluster: &Cluster<'_>, leader: &str, liar: u32, may_r
     // As a list, because the value has spaces and no shell is involved.
     let put = ["exec", leader, "-c", "etcd", "--", "etcdctl", "put", KEY, WRITTEN];
     cx.kubectl.run(&put).await?;
+    // A comparison of the present revision's events would find the change before any hash does.
+    etcdctl(cx, leader, "put other value").await?;
     until("the changed byte to be read", secs(20), async || {
         falsify(cluster, liar)?;
         // etcd may serve the value from a cached read buffer until the next write.

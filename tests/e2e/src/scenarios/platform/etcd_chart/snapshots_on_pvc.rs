@@ -12,7 +12,10 @@ use crate::scenarios::shared::volumes::volume_that_ignores_fs_group;
 use crate::wait::{secs, until};
 
 pub(super) async fn run(cx: &Ctx) -> Result<()> {
-    cx.kubectl.apply(&volume("1Gi")).await?;
+    let mut claim = volume("1Gi");
+    // That is where `etcdctl` runs.
+    claim["metadata"]["annotations"] = json!({ "volume.kubernetes.io/selected-node": "node1" });
+    cx.kubectl.apply(&claim).await?;
     let values = [
         "etcd.disasterRecovery.enabled=true,etcd.disasterRecovery.pvc.existingClaim=backups",
         "etcd.disasterRecovery.cronjob.schedule=0 0 29 2 *",
