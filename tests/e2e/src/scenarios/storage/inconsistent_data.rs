@@ -76,8 +76,9 @@ async fn wrong_data_large(cx: &Ctx) -> Result<()> {
     ensure!(status["differsAt"] == first, "expected revision {first}: {status}");
     for pod in cluster.pods().await?.into_values() {
         let computed = metric(&pod.ip.context("no address")?, COMPUTED_HASHES).await?;
-        let expected = if pod.name == cluster.seat(liar) { 0.0 } else { 1.0 };
-        ensure!(computed == expected, "{} has computed {computed} hashes", pod.name);
+        // At the revision of a compaction, etcd returns the hash that it has stored.
+        let most = if pod.name == cluster.seat(liar) { 0.0 } else { 1.0 };
+        ensure!(computed <= most, "{} has computed {computed} hashes", pod.name);
     }
     patch(&cluster, &serde_json::json!({ "sickMemberPolicy": "Restart" })).await?;
     has_new_member(&cluster, &before, liar).await
