@@ -46,10 +46,11 @@ pub(crate) fn skip_listing() -> &'static str {
     "empty and unchecked with disasterRecovery.startEmpty=true"
 }
 
-/// Where to find out why no listing arrives.
+/// Where to find out why no listing arrives. The operator sends none, and reports what it has found itself.
 pub(crate) fn inspect_listing(me: &Me) -> String {
     format!(
-        "see `{} describe pod --selector etcd.etcd.io/backup-of={}`, and if the etcd chart's Job has finished, delete it and upgrade",
+        "the EtcdCluster's conditions or the chart's Job have the result of that check: for the latter, see \
+         `{} describe pod --selector etcd.etcd.io/backup-of={}`, and if it has finished, delete it and upgrade",
         kubectl(me),
         me.cluster_name()
     )

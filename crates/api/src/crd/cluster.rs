@@ -243,8 +243,9 @@ pub struct EtcdClusterSpec {
     pub log_format: Option<LogFormat>,
 
     /// Source of a new cluster's initial data. Immutable, except for join.retire and
-    /// restore.job. You can remove it once status.bootstrapped is true. Default: the
-    /// cluster starts empty, unless it finds its own backups.
+    /// restore.job. You can add restore while the cluster waits beside its own backups,
+    /// and remove the field once status.bootstrapped is true. Default: the cluster
+    /// starts empty, unless it finds its own backups.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bootstrap: Option<Bootstrap>,
 }

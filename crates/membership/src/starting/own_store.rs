@@ -40,7 +40,7 @@ pub(super) fn may_start(observed: &Observed) -> Result<(), Draft> {
         Some(StoreListing::Empty) | None => wait_to_bootstrap(
             Reason::OlderDataPossible,
             &format!(
-                "waiting for a Job to check the backup store for an earlier cluster's data; if that lasts, {}",
+                "the backup store may have an earlier cluster's data; {}",
                 advice::inspect_listing(&observed.me)
             ),
         ),

@@ -248,8 +248,8 @@ fn choices(cluster: &EtcdCluster, backups: &EtcdBackupSpec, earlier: &SavedSnaps
     let patch = patch.replace('\'', r"\u0027").replace('`', r"\u0060");
     let kubectl = format!("kubectl --namespace {namespace} patch");
     format!(
-        "To restore the newest data, {preparation}add this to the manifest, or run \
-         `{kubectl} etcdcluster.etcd.etcd.io {name} --type merge -p '{patch}'`. To start empty instead, run \
+        "To restore the newest data, {preparation}run \
+         `{kubectl} etcdcluster.etcd.etcd.io {name} --type merge -p '{patch}'`, or add those fields to the manifest. To start empty instead, run \
          `{kubectl} configmap {name}-birth --type merge -p '{}'`.",
         json!({ "data": { "abandoned": earlier.cluster_id } })
     )

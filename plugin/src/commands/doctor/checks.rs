@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
+use muster_api::crd::status::SeatPhase;
 use muster_api::values::password::WRONG_PASSWORD;
 use serde::Serialize;
 
@@ -176,12 +177,17 @@ fn conditions(examined: &Examined<'_>) -> Vec<Diagnosis> {
 fn answers(examined: &Examined<'_>) -> Vec<Diagnosis> {
     let size = usize::try_from(examined.detail.cluster.size).unwrap_or_default();
     let explaining = [Reason::CertificateUnusable, Reason::VolumeFull].map(Reason::name);
+    // Before the cluster has started, the agents hold etcd back on purpose, and the other checks report why.
+    let none_responds = examined.detail.figures().next().is_none();
+    let waiting = [SeatPhase::Waiting, SeatPhase::Lost].map(SeatPhase::name);
+    let is_held = |seat: &SeatLine| none_responds && seat.member_id.is_none() && waiting.contains(&&*seat.phase);
     // The wanted seats have the lowest ordinals.
     let seats = examined.detail.seats.iter().enumerate();
     let silent = seats.filter_map(|(number, seat)| {
         let name = &seat.name;
         let (sentence, advice) = match (&seat.unanswered, &seat.etcd) {
             _ if seat.disk_fault.is_some() || explaining.contains(&seat.reason.as_str()) => return None,
+            (Some(_), _) if is_held(seat) => return None,
             (Some(why), _) if why.contains(WRONG_PASSWORD) => {
                 return Some(Diagnosis::warning(
                     format!("etcd rejects the root password that {name} has mounted, so its member was not checked."),

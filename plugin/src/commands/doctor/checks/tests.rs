@@ -143,3 +143,17 @@ fn a_restore_that_left_writes_in_the_store_is_reported_until_it_is_accepted() {
             .contains("901 revisions behind the store")
     );
 }
+
+#[test]
+fn an_etcd_that_its_agent_holds_back_is_not_reported_as_silent() {
+    let found = examined(&healthy(), |detail| {
+        for seat in &mut detail.seats {
+            seat.phase = SeatPhase::Waiting.name().into();
+            seat.member_id = None;
+            seat.etcd = None;
+            seat.unanswered = Some("connection refused".into());
+        }
+    });
+    let is_silent = |diagnosis: &Diagnosis| diagnosis.sentence.contains("not responding");
+    assert!(!found.iter().any(is_silent), "{found:?}");
+}
