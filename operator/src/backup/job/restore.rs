@@ -37,42 +37,23 @@ pub(crate) enum RestoreStep {
 impl JobSettings<'_> {
     /// The Job that lists the cluster's own snapshots, with the store and the settings of its `backups`, for the Job of a restore.
     pub(crate) fn compare(&self, owner: OwnerReference, backups: &EtcdBackupSpec) -> Job {
-        let work = Work {
-            task: "restore",
-            arguments: vec![
-                "--list-only".to_owned(),
-                format!("--latest-of={OWN_NAMESPACE}/{}", self.access.names),
-                format!("--to={}", self.access.snapshot_url()),
-                format!("--unless-voter={}", self.access.status_url()),
-            ],
-            variables: Vec::new(),
-            store: &backups.store,
-            settings: BackupJob {
-                active_deadline_seconds: None,
-                ..backups.job_settings()
-            },
-            load: Load::Stream,
-        };
+        let arguments = vec![
+            "--list-only".to_owned(),
+            format!("--latest-of={OWN_NAMESPACE}/{}", self.access.names),
+            format!("--to={}", self.access.snapshot_url()),
+            format!("--unless-voter={}", self.access.status_url()),
+        ];
+        let work = listing("restore", arguments, backups);
         self.restore_job(&self.access.names.compare_job(), owner, work)
     }
 
     /// The Job that finds the newest of the cluster's own snapshots, with the store and the settings of its `backups`.
     pub(crate) fn list(&self, owner: OwnerReference, backups: &EtcdBackupSpec) -> Job {
-        let work = Work {
-            task: LIST,
-            arguments: vec![
-                "--result=/dev/termination-log".to_owned(),
-                format!("{OWN_NAMESPACE}/{}", self.access.names),
-            ],
-            variables: Vec::new(),
-            store: &backups.store,
-            settings: BackupJob {
-                active_deadline_seconds: None,
-                ..backups.job_settings()
-            },
-            load: Load::Stream,
-        };
-        self.restore_job(&self.access.names.list_job(), owner, work)
+        let arguments = vec![
+            "--result=/dev/termination-log".to_owned(),
+            format!("{OWN_NAMESPACE}/{}", self.access.names),
+        ];
+        self.restore_job(&self.access.names.list_job(), owner, listing(LIST, arguments, backups))
     }
 
     /// The Job for one step of a restore from `store`. `has_compare_job` says whether that Job runs beside it.
@@ -142,5 +123,20 @@ impl JobSettings<'_> {
         let settings = work.settings.clone();
         // The kubelet restarts the container, which then reads the current content of the Secrets.
         self.job(name, owner, &settings, self.job_spec(work, ENDLESS, "OnFailure"))
+    }
+}
+
+/// A task that lists the store of `backups`. It has no deadline, because it waits for its cluster or for a correction.
+fn listing<'a>(task: &'static str, arguments: Vec<String>, backups: &'a EtcdBackupSpec) -> Work<'a> {
+    Work {
+        task,
+        arguments,
+        variables: Vec::new(),
+        store: &backups.store,
+        settings: BackupJob {
+            active_deadline_seconds: None,
+            ..backups.job_settings()
+        },
+        load: Load::Stream,
     }
 }
