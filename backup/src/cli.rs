@@ -81,7 +81,7 @@ pub(crate) struct StoreArguments {
     pub(crate) settings: Option<PathBuf>,
 }
 
-/// The certificate for etcd and for agents.
+/// The certificate and the password for etcd and for agents.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct CertificateArguments {
     /// Directory with tls.crt, tls.key and ca.crt; if omitted, connections to the cluster are plaintext
@@ -90,6 +90,9 @@ pub(crate) struct CertificateArguments {
     /// Name to verify in the server certificates
     #[arg(long, value_name = "NAME", requires = "folder")]
     pub(crate) server_name: Option<String>,
+    /// Log in as root with the password in this file, if etcd or the agent demands it
+    #[arg(long, value_name = "FILE", env = "MUSTER_PASSWORD_FILE")]
+    pub(crate) password_file: Option<PathBuf>,
 }
 
 /// The file for the last words of a run.
@@ -146,9 +149,6 @@ pub(crate) struct SaveArguments {
     pub(crate) endpoints: Vec<Url>,
     #[command(flatten)]
     pub(crate) certificates: CertificateArguments,
-    /// Log in as root with the password in this file
-    #[arg(long, value_name = "FILE")]
-    pub(crate) password_file: Option<PathBuf>,
     /// Encrypt the snapshot with this age public key; can be repeated
     #[arg(long = "recipient", value_name = "AGE1…")]
     pub(crate) recipients: Vec<String>,
@@ -307,9 +307,6 @@ pub(crate) struct RestoreArguments {
     /// Upload URL of the first member's agent, for example `http://db-0.db-peer.NAMESPACE.svc:2386/snapshot`
     #[arg(long, value_name = "URL", value_parser = pod_url)]
     pub(crate) to: Url,
-    /// File with the root password, which that agent demands if the cluster has one and no TLS
-    #[arg(long, value_name = "FILE", env = "MUSTER_PASSWORD_FILE")]
-    pub(crate) password_file: Option<PathBuf>,
     /// Exit with 0 and restore nothing if the agent with this status URL reports that it is a voter
     #[arg(long, value_name = "URL", value_parser = pod_url)]
     pub(crate) unless_voter: Option<Url>,

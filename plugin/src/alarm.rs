@@ -1,40 +1,19 @@
-//! Parses etcd's alarms. Every member lists all alarms among its status errors, even without a quorum.
+//! Interprets the alarms that the members report.
 
 use std::collections::BTreeSet;
 
 use muster_api::HexId;
+use muster_etcd::Alarm;
+pub(crate) use muster_etcd::{CORRUPT, NOSPACE};
 
 use crate::etcd::EndpointStatus;
 
-/// Raised when a database has reached its quota.
-pub(crate) const NOSPACE: &str = "NOSPACE";
-/// Raised when the members' data differs.
-pub(crate) const CORRUPT: &str = "CORRUPT";
-
-/// An alarm and the member that it concerns.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct RaisedAlarm {
-    pub(crate) kind: String,
-    /// The member's ID, or 0 if etcd cannot identify the member.
-    pub(crate) member: HexId,
-}
-
-impl RaisedAlarm {
-    /// Parses text such as `memberID:1 alarm:NOSPACE`. etcd omits an ID of 0.
-    fn parse(text: &str) -> Option<Self> {
-        let field = |name: &str| text.split_whitespace().find_map(|word| word.strip_prefix(name));
-        let member = field("memberID:").and_then(|id| id.parse().ok());
-        Some(Self {
-            kind: field("alarm:")?.to_owned(),
-            member: HexId(member.unwrap_or_default()),
-        })
-    }
-}
-
 /// The distinct alarms that the members report.
-pub(crate) fn raised(members: &[&EndpointStatus]) -> BTreeSet<RaisedAlarm> {
-    let errors = members.iter().flat_map(|figures| &figures.errors);
-    errors.filter_map(|error| RaisedAlarm::parse(error)).collect()
+pub(crate) fn raised(members: &[&EndpointStatus]) -> BTreeSet<Alarm> {
+    members
+        .iter()
+        .flat_map(|figures| Alarm::among(&figures.errors))
+        .collect()
 }
 
 /// The members that the responding members report as corrupt. Returns `None` if it is unclear whose data is correct: an

@@ -1,6 +1,6 @@
 //! Classifies failed etcd requests for the request counter.
 
-use super::{Failure, UNHEALTHY};
+use muster_etcd::{Failure, UNHEALTHY};
 
 /// Substrings of etcd's error messages (`rpctypes`), each with its `result` label.
 const LABELS: [(&str, &str); 7] = [
@@ -13,19 +13,16 @@ const LABELS: [(&str, &str); 7] = [
     ("learner", "learner"),
 ];
 
-impl Failure {
-    /// The value of the `result` label for this failure.
-    pub(super) fn kind(&self) -> &'static str {
-        if self.is_auth_error() {
-            return "permission_denied";
-        }
-        let (Self::Refused(why) | Self::Unknown(why)) = self;
-        match (LABELS.iter().find(|(phrase, _)| why.contains(phrase)), self) {
-            (Some((_, kind)), _) => kind,
-            (None, Self::Refused(_)) => "refused",
-            // Usually a failed connection.
-            (None, Self::Unknown(_)) => "unavailable",
-        }
+/// The value of the `result` label for this failure.
+pub(super) fn kind(failure: &Failure) -> &'static str {
+    if failure.is_auth_error() {
+        return "permission_denied";
+    }
+    match (LABELS.iter().find(|(phrase, _)| failure.says(phrase)), failure) {
+        (Some((_, kind)), _) => kind,
+        (None, Failure::Refused(_)) => "refused",
+        // Usually a failed connection.
+        (None, Failure::Unknown(_)) => "unavailable",
     }
 }
 

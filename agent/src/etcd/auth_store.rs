@@ -4,9 +4,9 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use etcd_client::{Client, Error, PermissionType, RoleRevokePermissionOptions, UserAddOptions};
 use muster_api::protocol::declared_users::{GrantedAccess, Password};
+pub(crate) use muster_etcd::AuthRevision;
+use muster_etcd::{AUTH_TIMEOUT as TIMEOUT, Connection};
 
-pub(crate) use super::auth_calls::AuthRevision;
-use super::auth_calls::{AuthCalls, TIMEOUT};
 use super::{Etcd, Failure};
 
 /// Passwords at least this long are assumed to be random, like the generated ones. A slow hash adds no security to
@@ -55,7 +55,6 @@ pub(crate) enum Step {
 pub(crate) struct AuthStore {
     etcd: Etcd,
     url: String,
-    calls: AuthCalls,
     /// Whether random passwords get a hash of the lowest cost.
     fast_hashes: bool,
 }
@@ -64,21 +63,15 @@ impl AuthStore {
     /// `options` are etcd's options from the spec. If they set a bcrypt cost, it applies to all passwords.
     pub(crate) fn new(etcd: Etcd, url: String, options: &[String]) -> Self {
         Self {
-            calls: AuthCalls::new(url.clone(), etcd.certificates.clone()),
             fast_hashes: !options.iter().any(|option| option.starts_with("--bcrypt-cost")),
             etcd,
             url,
         }
     }
 
-    /// Closes the connection that only this store uses.
-    pub(crate) fn close(&self) {
-        self.calls.close();
-    }
-
     /// The current revision; `None` if authentication is disabled.
     pub(crate) async fn revision(&self) -> Result<Option<AuthRevision>, Failure> {
-        self.calls.revision().await
+        self.etcd.auth_revision(&self.url).await
     }
 
     /// The names of all users.
@@ -141,7 +134,8 @@ impl AuthStore {
             writes += 1;
         }
         if let Some(hash) = hash {
-            self.calls.set_hash(user, hash).await?;
+            let set = |connection: Connection| async move { connection.set_password_hash(user, &hash).await };
+            self.etcd.send(&self.url, TIMEOUT, set).await?;
             writes += 1;
         }
         Ok(writes)

@@ -4,29 +4,16 @@
 //! Agents therefore keep working once their user has the root role. Clients with the certificate in the Secret
 //! NAME-client-tls are root. Every step is idempotent: "already exists" counts as success.
 
-use etcd_client::{Client, ConnectOptions, Error, UserAddOptions};
-use muster_api::values::password::WRONG_PASSWORD;
+use etcd_client::{Client, Error, UserAddOptions};
+pub(crate) use muster_etcd::Login;
+use muster_etcd::{AUTH_TIMEOUT as TIMEOUT, AuthRevision, Connection, within};
 
-use super::auth_calls::{AuthCalls, TIMEOUT, within};
-use super::session::WithToken;
-use super::{Etcd, Failure, LIST_TIMEOUT, failure};
+use super::{Etcd, Failure, LIST_TIMEOUT};
 
 /// The name of both the superuser and the role that grants full access.
 const ROOT: &str = "root";
 /// etcd's error message for a user or role that exists.
 const EXISTS: &str = "already exists";
-
-/// The result of logging in as root.
-pub(crate) enum Login {
-    /// The password was accepted.
-    Done(Box<Client>),
-    /// Authentication is disabled.
-    AuthDisabled,
-    /// The password was rejected.
-    WrongPassword,
-    /// Root has no password, and etcd does not allow adding one. Root can authenticate only by certificate.
-    NoPassword,
-}
 
 /// What a member lets the agents do with their certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,18 +46,16 @@ impl Etcd {
     /// # Errors
     /// See [`Failure`].
     pub(crate) async fn log_in(&self, url: &str, password: &str) -> Result<Login, Failure> {
-        let options = ConnectOptions::new().with_user(ROOT, password);
-        let refusal = match within(url, self.connect(url, options, WithToken(None))).await {
-            Ok(client) => return Ok(Login::Done(client.into())),
-            Err(refusal) => refusal,
-        };
-        let message = refusal.to_string();
-        match message {
-            message if message.contains("authentication is not enabled") => Ok(Login::AuthDisabled),
-            message if message.contains(WRONG_PASSWORD) => Ok(Login::WrongPassword),
-            message if message.contains("no password user") => Ok(Login::NoPassword),
-            _ => Err(refusal),
-        }
+        within(TIMEOUT, self.connector.log_in(url, password)).await
+    }
+
+    /// The auth store's revision; `None` if authentication is disabled.
+    ///
+    /// # Errors
+    /// etcd does not respond, has no quorum, or is a learner.
+    pub(crate) async fn auth_revision(&self, url: &str) -> Result<Option<AuthRevision>, Failure> {
+        let read = |connection: Connection| async move { connection.auth_revision().await };
+        self.send(url, TIMEOUT, read).await
     }
 
     /// Whether etcd denies this agent access. Uses a cheap serializable read.
@@ -103,18 +88,15 @@ impl Etcd {
     /// # Errors
     /// See [`Failure`]. Completed steps are not undone, and are harmless.
     pub(crate) async fn enable_authentication(&self, url: &str, user: &str, password: &str) -> Result<(), Failure> {
-        let made = async {
-            let mut client = within(url, self.client(url)).await?;
-            step(url, client.role_add(ROOT)).await?;
-            step(url, client.user_add(ROOT, password, None)).await?;
-            step(url, client.user_grant_role(ROOT, ROOT)).await?;
+        let enable = |mut client: Client| async move {
+            exists(client.role_add(ROOT).await)?;
+            exists(client.user_add(ROOT, password, None).await)?;
+            exists(client.user_grant_role(ROOT, ROOT).await)?;
             // This must come first, or the agents would lock themselves out.
-            create_agent_user(url, client.clone(), user).await?;
-            step(url, client.auth_enable()).await
+            add_agent_user(client.clone(), user).await?;
+            client.auth_enable().await.map(drop)
         };
-        let made = made.await;
-        self.disconnect_on_failure(url, &made);
-        made
+        self.ask(url, 3 * TIMEOUT, enable).await
     }
 
     /// Uses a root token to set root's password and create the agents' user. The password is set first, so that the
@@ -123,12 +105,9 @@ impl Etcd {
     /// # Errors
     /// etcd does not accept the token, or see [`Failure`].
     pub(crate) async fn take_over(&self, url: &str, token: String, user: &str, password: &str) -> Result<(), Failure> {
-        let root = AuthCalls::new(url.to_owned(), self.certificates.clone()).with_token(token);
-        root.set_password(ROOT, password).await?;
-        match root.add_user(user).await {
-            Err(failure) if !failure.to_string().contains(EXISTS) => Err(failure),
-            _ => root.grant_role(user, ROOT).await,
-        }
+        let root = within(TIMEOUT, self.connector.with_token(url, &token)).await?;
+        set_root_password(root.clone(), password).await?;
+        create_agent_user(root, user).await
     }
 
     /// Disables authentication, so that every client with a valid certificate has full access.
@@ -154,37 +133,42 @@ impl Etcd {
 ///
 /// # Errors
 /// See [`Failure`].
-pub(crate) async fn set_root_password(url: &str, mut client: Client, password: &str) -> Result<(), Failure> {
-    step(url, client.user_change_password(ROOT, password)).await
+pub(crate) async fn set_root_password(mut client: Client, password: &str) -> Result<(), Failure> {
+    step(client.user_change_password(ROOT, password)).await
 }
 
 /// Disables authentication, using the credentials of `client`.
 ///
 /// # Errors
 /// See [`Failure`].
-pub(crate) async fn disable(url: &str, mut client: Client) -> Result<(), Failure> {
-    step(url, client.auth_disable()).await
+pub(crate) async fn disable(mut client: Client) -> Result<(), Failure> {
+    step(client.auth_disable()).await
 }
 
 /// Creates the agents' user with the root role, using the credentials of `client`.
 ///
 /// # Errors
 /// See [`Failure`].
-pub(crate) async fn create_agent_user(url: &str, mut client: Client, user: &str) -> Result<(), Failure> {
-    let by_certificate = UserAddOptions::new().with_no_pwd();
-    step(url, client.user_add(user, "", Some(by_certificate))).await?;
-    step(url, client.user_grant_role(user, ROOT)).await
+pub(crate) async fn create_agent_user(client: Client, user: &str) -> Result<(), Failure> {
+    step(add_agent_user(client, user)).await
 }
 
-/// Sends one request, and treats "already exists" as success.
-async fn step<T>(url: &str, request: impl Future<Output = Result<T, Error>>) -> Result<(), Failure> {
-    let made = async {
-        match request.await {
-            Err(Error::GRpcStatus(status)) if status.message().contains(EXISTS) => Ok(()),
-            made => made.map(drop).map_err(|error| failure(&error)),
-        }
-    };
-    within(url, made).await
+async fn add_agent_user(mut client: Client, user: &str) -> Result<(), Error> {
+    let by_certificate = UserAddOptions::new().with_no_pwd();
+    exists(client.user_add(user, "", Some(by_certificate)).await)?;
+    exists(client.user_grant_role(user, ROOT).await)
+}
+
+/// Treats "already exists" as success.
+fn exists<T>(result: Result<T, Error>) -> Result<(), Error> {
+    match result {
+        Err(Error::GRpcStatus(status)) if status.message().contains(EXISTS) => Ok(()),
+        result => result.map(drop),
+    }
+}
+
+async fn step<T>(request: impl Future<Output = Result<T, Error>>) -> Result<(), Failure> {
+    within(TIMEOUT, async { Ok(request.await.map(drop)?) }).await
 }
 
 #[cfg(test)]

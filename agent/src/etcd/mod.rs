@@ -1,13 +1,13 @@
 //! The agent's etcd client. Each request goes to a single endpoint and has a deadline.
 
 mod answer_kinds;
-mod auth_calls;
 pub(crate) mod auth_store;
 pub(crate) mod authentication;
 mod changes;
 pub(crate) mod corruption;
 mod data_hash;
 mod defragmentation;
+mod dialer;
 mod exit_reason;
 #[cfg(test)]
 pub(crate) mod mock_etcd;
@@ -16,7 +16,6 @@ mod pending;
 mod quota;
 mod request_limits;
 mod requests;
-mod session;
 mod stored;
 mod version;
 mod voter;
@@ -24,11 +23,13 @@ mod voter;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use etcd_client::{AlarmAction, AlarmType, Client, ConnectOptions, DowngradeOptions, GetOptions, StatusResponse};
+use etcd_client::{AlarmAction, AlarmType, Client, DowngradeOptions, GetOptions, StatusResponse};
 use muster_api::protocol::names::Names;
 use muster_api::values::version::MinorVersion;
+use muster_etcd::{Connection, Connector};
+pub(crate) use muster_etcd::{Failure, Session};
 use muster_membership::leader_change::RaftStatus;
 use muster_membership::{ClusterId, EtcdStatus, Identity, Member, MemberId, MemberList, Seat};
 use prometheus_client::metrics::counter::Counter;
@@ -36,12 +37,11 @@ use prometheus_client::metrics::counter::Counter;
 use crate::net::request_counts::RequestCounts;
 use crate::pod::certificates::Certificates;
 use crate::process::runtime::lock;
+use dialer::Dialer;
 pub(crate) use exit_reason::{exit_reason, is_disk_full};
 pub(crate) use peer_port::{PeerAccess, PeerPort};
 pub(crate) use quota::{DatabaseUsage, ListedMember};
 pub(crate) use requests::PendingRequests;
-pub(crate) use session::Session;
-use session::WithToken;
 pub(crate) use stored::{has_no_leader, stored_list};
 pub(crate) use version::EtcdVersion;
 pub(crate) use voter::Voter;
@@ -55,54 +55,22 @@ const ALARMS_TIMEOUT: Duration = Duration::from_secs(5);
 /// The timeout for enabling or cancelling a downgrade, which also goes through Raft.
 const DOWNGRADE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// etcd's error message when too few members are connected.
-const UNHEALTHY: &str = "unhealthy cluster";
-/// etcd's error messages for failed authentication or authorization (`rpctypes`).
-const LOCKED_OUT: [&str; 5] = [
-    "revision of auth store is old",
-    "permission denied",
-    "user name is empty",
-    "user name not found",
-    "invalid auth token",
-];
-
-/// Why a request is not known to have succeeded.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Failure {
-    /// etcd rejected the request, and nothing changed.
-    #[error("{0}")]
-    Refused(String),
-    /// There was no response, or an error that leaves the outcome unknown.
-    #[error("{0}")]
-    Unknown(String),
-}
-
-impl Failure {
-    /// Whether etcd refused a membership change because it considers a member disconnected, or connected too recently.
-    pub(crate) fn is_unhealthy_cluster(&self) -> bool {
-        matches!(self, Self::Refused(why) if why.contains(UNHEALTHY))
-    }
-
-    /// Whether this is an authentication or authorization error.
-    pub(crate) fn is_auth_error(&self) -> bool {
-        let (Self::Refused(why) | Self::Unknown(why)) = self;
-        LOCKED_OUT.iter().any(|phrase| why.contains(phrase))
-    }
-}
-
-/// One client per endpoint URL. A client with several endpoints would load-balance across them.
-#[derive(Clone, Default)]
+/// One connection per endpoint URL. A client with several endpoints would load-balance across them.
+#[derive(Clone)]
 pub(crate) struct Etcd {
-    clients: Arc<Mutex<BTreeMap<String, Client>>>,
-    certificates: Certificates,
-    /// `Some` if the pod has root's password.
-    session: Option<Arc<Session>>,
-    /// The client URLs of external members, which are not pods of this cluster, as last read from the birth record.
-    elsewhere: Arc<Mutex<Vec<String>>>,
+    connections: Arc<Mutex<BTreeMap<String, Connection>>>,
+    dialer: Arc<Dialer>,
+    connector: Connector,
     /// Requests by `result`: ok, or the kind of the failure.
     pub(crate) counts: RequestCounts,
     /// Counts responses that arrived after the poll that requested them.
     pub(crate) late_responses: Counter,
+}
+
+impl Default for Etcd {
+    fn default() -> Self {
+        Self::new(Certificates::default())
+    }
 }
 
 impl std::fmt::Debug for Etcd {
@@ -120,7 +88,7 @@ struct Unfinished<'a> {
 
 impl Drop for Unfinished<'_> {
     fn drop(&mut self) {
-        lock(&self.etcd.clients).remove(self.url);
+        lock(&self.etcd.connections).remove(self.url);
     }
 }
 
@@ -135,75 +103,58 @@ pub(crate) struct MemberStatus {
 impl Etcd {
     /// Creates a client that connects on first use.
     pub(crate) fn new(certificates: Certificates) -> Self {
+        let dialer = Arc::new(Dialer::new(certificates));
         Self {
-            certificates,
-            ..Self::default()
+            connections: Arc::default(),
+            connector: Connector::new(dialer.clone(), None),
+            dialer,
+            counts: RequestCounts::default(),
+            late_responses: Counter::default(),
         }
     }
 
     /// Logs in with the password in `file`, if any, whenever a request fails with an auth error.
     pub(crate) fn with_password(self, file: Option<PathBuf>) -> Self {
-        let session = file.map(|file| Arc::new(Session::new(file, self.certificates.clone())));
-        Self { session, ..self }
+        let connector = Connector::new(self.dialer.clone(), file);
+        Self { connector, ..self }
     }
 
     pub(crate) fn session(&self) -> Option<&Session> {
-        self.session.as_deref()
+        self.connector.session()
     }
 
-    async fn client(&self, url: &str) -> Result<Client, Failure> {
-        let known = lock(&self.clients).get(url).cloned();
-        if let Some(client) = known {
-            return Ok(client);
+    async fn connection(&self, url: &str) -> Result<Connection, Failure> {
+        let known = lock(&self.connections).get(url).cloned();
+        if let Some(connection) = known {
+            return Ok(connection);
         }
-        let token = WithToken(self.session().map(|session| session.token(url)));
-        let client = self.connect(url, ConnectOptions::new(), token).await?;
-        lock(&self.clients).insert(url.to_owned(), client.clone());
-        Ok(client)
-    }
-
-    /// Opens a new connection, bypassing the cache.
-    async fn connect(&self, url: &str, options: ConnectOptions, token: WithToken) -> Result<Client, Failure> {
-        let mut options = options.with_connect_timeout(Duration::from_secs(1));
-        let unreadable =
-            |error: std::io::Error| Failure::Unknown(format!("cannot load the certificate for etcd: {error}"));
-        let host = url.split_once("://").map_or(url, |(_, host)| host);
-        let is_external = self.elsewhere().iter().any(|known| known == url);
-        let elsewhere = host.rsplit_once(':').map(|(host, _)| host).filter(|_| is_external);
-        let endpoint = if self.certificates.speaks_only_plain_text(host).await {
-            format!("http://{host}")
-        } else {
-            if let Some(tls) = self.certificates.of_etcd_client(elsewhere).map_err(unreadable)? {
-                options = options.with_tls(tls);
-            }
-            url.to_owned()
-        };
-        let connected = Client::connect_with_balanced_channel([endpoint], Some(options), token).await;
-        connected.map_err(|e| failure(&e))
+        let connection = self.connector.connect(url).await?;
+        lock(&self.connections).insert(url.to_owned(), connection.clone());
+        Ok(connection)
     }
 
     /// Sets the client URLs of the external members.
     pub(crate) fn set_external_urls(&self, urls: &[String]) {
-        urls.clone_into(&mut lock(&self.elsewhere));
+        urls.clone_into(&mut lock(&self.dialer.elsewhere));
     }
 
     /// The client URLs of the external members.
     pub(crate) fn elsewhere(&self) -> Vec<String> {
-        lock(&self.elsewhere).clone()
+        lock(&self.dialer.elsewhere).clone()
     }
 
     /// Drops the connection to `url`, so that the next request reconnects.
     pub(crate) fn disconnect(&self, url: &str) {
-        lock(&self.clients).remove(url);
-        if let Some(session) = &self.session {
+        lock(&self.connections).remove(url);
+        if let Some(session) = self.session() {
             session.suspect(url);
         }
     }
 
     /// Drops the connections to all endpoints for which `keep` returns false.
     pub(crate) fn retain(&self, keep: impl Fn(&str) -> bool) {
-        lock(&self.clients).retain(|url, _| keep(url));
-        if let Some(session) = &self.session {
+        lock(&self.connections).retain(|url, _| keep(url));
+        if let Some(session) = self.session() {
             session.retain(keep);
         }
     }
@@ -218,26 +169,28 @@ impl Etcd {
     where
         F: Future<Output = Result<T, etcd_client::Error>>,
     {
-        let work = async {
-            let (client, sent) = (self.client(url).await?, Instant::now());
-            if let Some(session) = &self.session {
-                session.check(url);
-                match request.clone()(client.clone()).await.map_err(|e| failure(&e)) {
-                    // etcd did not execute the request, so it is safe to retry.
-                    Err(refusal) if refusal.is_auth_error() => {}
-                    result => return result.inspect(|_| session.trust(url)),
-                }
-                session.renew(url, sent).await;
-            }
-            request(client).await.map_err(|e| failure(&e))
-        };
+        self.send(url, deadline, |connection| async move { connection.ask(request).await })
+            .await
+    }
+
+    /// Like [`Self::ask`], for any request of a connection.
+    async fn send<T, F>(
+        &self,
+        url: &str,
+        deadline: Duration,
+        request: impl FnOnce(Connection) -> F,
+    ) -> Result<T, Failure>
+    where
+        F: Future<Output = Result<T, Failure>>,
+    {
+        let work = async { request(self.connection(url).await?).await };
         let unfinished = Unfinished { etcd: self, url };
         // The future is large, and each caller's future would otherwise contain it.
         let answer = tokio::time::timeout(deadline, Box::pin(work)).await;
         std::mem::forget(unfinished);
         let kind = match &answer {
             Ok(Ok(_)) => "ok",
-            Ok(Err(failure)) => failure.kind(),
+            Ok(Err(failure)) => answer_kinds::kind(failure),
             Err(_) => "timeout",
         };
         self.counts.count("result", kind);
@@ -393,35 +346,6 @@ fn member(id: u64, name: String, peer_urls: Vec<String>, learner: bool, names: &
         learner,
     };
     (MemberId(id), member)
-}
-
-/// Classifies an error. Only the listed messages prove that the request had no effect (etcd-io/etcd `rpctypes`).
-fn failure(error: &etcd_client::Error) -> Failure {
-    const REFUSALS: [&str; 12] = [
-        UNHEALTHY,
-        "not enough started members",
-        "too many learner",
-        "learner in sync",
-        "can only promote a learner",
-        "Peer URLs already exists",
-        "member ID already exist",
-        "member not found",
-        "not supported for learner",
-        "permission denied",
-        "user name is empty",
-        "invalid auth token",
-    ];
-    match error {
-        etcd_client::Error::GRpcStatus(status) => {
-            let text = status.message().to_owned();
-            if REFUSALS.iter().any(|sure| text.contains(sure)) {
-                Failure::Refused(text)
-            } else {
-                Failure::Unknown(text)
-            }
-        }
-        other => Failure::Unknown(other.to_string()),
-    }
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use etcd_client::{AlarmAction, AlarmOptions, AlarmType, Client, CompactionOptions, StatusResponse};
 use muster_api::values::flags::limits::QUOTA;
+use muster_etcd::{Alarm, CORRUPT, NOSPACE};
 use muster_membership::MemberId;
 
 use super::{ALARMS_TIMEOUT, Etcd, Failure, LIST_TIMEOUT};
@@ -36,21 +37,19 @@ pub(crate) struct DatabaseUsage {
 }
 
 impl DatabaseUsage {
-    /// Reads it from a Status, whose errors list the alarms as text: `memberID:1 alarm:NOSPACE `.
+    /// Reads it from a Status.
     pub(super) fn of(status: &StatusResponse) -> Self {
         let bytes = |number: i64| u64::try_from(number).unwrap_or(0);
-        let raised = |alarm: &str| status.errors().iter().any(|error| error.contains(alarm));
-        let own = status
-            .header()
-            .map(|header| format!("memberID:{} ", header.member_id()));
-        let names_it = |error: &String| error.contains("alarm:CORRUPT") && own.iter().any(|own| error.contains(own));
+        let raised = |kind: &str| Alarm::among(status.errors()).any(|alarm| alarm.kind == kind);
+        let own = status.header().map(|header| header.member_id());
+        let names_it = |alarm: Alarm| alarm.kind == CORRUPT && own == Some(alarm.member.0);
         Self {
             size: bytes(status.db_size()),
             used: bytes(status.raft_used_db_size()),
             quota: Some(status.db_size_quota()).filter(|quota| *quota != 0).map(unlimited),
-            full: raised("alarm:NOSPACE"),
-            corrupt: raised("alarm:CORRUPT"),
-            is_at_fault: status.errors().iter().any(names_it),
+            full: raised(NOSPACE),
+            corrupt: raised(CORRUPT),
+            is_at_fault: Alarm::among(status.errors()).any(names_it),
             revision: status.header().map_or(0, |header| bytes(header.revision())),
             unapplied: status.raft_index().saturating_sub(status.raft_applied_index()),
         }

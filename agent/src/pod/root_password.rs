@@ -1,24 +1,16 @@
-//! Root's password in a pod of the etcd chart, as the kubelet mounts it from a Secret.
+//! Root's password, as the kubelet mounts it from a Secret.
 
 use std::ops::RangeInclusive;
 use std::path::Path;
 
-use muster_api::values::password::password_in;
+use muster_api::values::password::read_password;
 
 /// The variable with the path of the password's file.
 pub(crate) const VARIABLE: &str = "MUSTER_PASSWORD_FILE";
-/// The name of the optional file beside it that has the previous password.
-pub(crate) const PREVIOUS: &str = "previous";
 /// The lengths that etcd can hash with bcrypt.
 pub(crate) const LENGTHS: RangeInclusive<usize> = 1..=72;
 /// etcdctl allows a login 2 s by default, which bcrypt exceeds in a pod with little CPU.
 const LOGIN_TIMEOUT: &str = "5s";
-
-/// Reads a password, without a final newline. A missing file gives an empty one.
-pub(crate) fn read_password(file: &Path) -> String {
-    let text = std::fs::read_to_string(file).unwrap_or_default();
-    password_in(&text).to_owned()
-}
 
 /// The variables with which `etcdctl` logs in as root, if the pod has a password. A flag would show it in the process list.
 pub(crate) fn etcdctl_variables() -> Vec<(&'static str, String)> {

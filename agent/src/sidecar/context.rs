@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use muster_api::protocol::names::{CLIENT_PORT, METRICS_PORT, Names};
 use muster_api::protocol::transport::PeerListener;
 use muster_api::protocol::workload::AuthWish;
+use muster_api::values::password::read_password;
 use muster_membership::{Me, PlannedRestart, RestartStage, Seat, Time};
 use tokio::sync::watch;
 
@@ -13,7 +14,6 @@ use crate::etcd::{Etcd, PendingRequests, is_disk_full};
 use crate::kubernetes::{BirthStore, Kubernetes, PeerAddress, WatchedRecord, WorkloadReader};
 use crate::net::pod_metrics::MetricsPage;
 use crate::pod::config::Config;
-use crate::pod::root_password::read_password;
 use crate::socket::server::LauncherHandle;
 use crate::volume::LastGood;
 

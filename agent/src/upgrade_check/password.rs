@@ -11,7 +11,7 @@ use kube::Client;
 use kube::api::DynamicObject;
 use muster_api::Names;
 use muster_api::protocol::names::CLIENT_PORT;
-use muster_api::values::password::password_in;
+use muster_api::values::password::{PREVIOUS, password_in, read_password};
 
 use super::facts::{Change, Found, Lockout};
 use super::own_secret::helm_may_delete;
@@ -19,7 +19,7 @@ use super::read::api;
 use crate::etcd::Etcd;
 use crate::etcd::authentication::Login;
 use crate::pod::certificates::Certificates;
-use crate::pod::root_password::{PREVIOUS, VARIABLE, read_password};
+use crate::pod::root_password::VARIABLE;
 
 /// The key in the Secret of Bitnami's chart, which has the StatefulSet's name.
 const BITNAMI_KEY: &str = "etcd-root-password";

@@ -73,7 +73,7 @@ impl Bases {
     /// runs.
     fn lacks_base(&self, progress: &Progress) -> bool {
         let minor = |text: &str| text.parse().ok().map(|it: Version| it.minor_version());
-        let running = progress.watching.as_ref().and_then(|it| minor(&it.member.version));
+        let running = progress.watching.as_ref().and_then(|it| minor(it.member.version()));
         let saved = self.saved_version.as_deref().and_then(minor);
         is_missing(progress) || running.zip(saved).is_some_and(|(running, saved)| running != saved)
     }
@@ -177,7 +177,6 @@ async fn snapshot(
         endpoints: vec![watching.member.url.clone()],
         certificates: own.certificates.clone(),
         recipients: own.recipients.clone(),
-        password_file: None,
         verify: None,
         schedule: Some(watching.timeline.base_schedule()),
         instance: own.instance.clone(),
@@ -200,8 +199,8 @@ async fn snapshot(
 
 /// The watched member as the source, unless its data differs from the majority's. The operator then takes it out of the endpoints.
 async fn choose_watched(arguments: &ArchiveArguments, watched: &Url) -> Result<SourceChoice, BackupError> {
-    let all = etcd::find(&arguments.endpoints, &arguments.certificates, None).await?;
-    let source = etcd::find(std::slice::from_ref(watched), &arguments.certificates, None).await?;
+    let all = etcd::find(&arguments.endpoints, &arguments.certificates).await?;
+    let source = etcd::find(std::slice::from_ref(watched), &arguments.certificates).await?;
     for member in &source {
         etcd::check_member(&member.url, &all, arguments.endpoints.len()).await?;
     }

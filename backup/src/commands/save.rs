@@ -9,7 +9,6 @@ use k8s_openapi::jiff::Timestamp;
 use muster_api::Reason;
 use muster_api::protocol::backup_result::SavedSnapshot;
 use muster_api::values::bytes::{self, Style};
-use muster_api::values::password::password_in;
 use tokio_util::sync::CancellationToken;
 
 use crate::catalog::{History, retention};
@@ -162,14 +161,7 @@ fn describe(choice: &SourceChoice, arguments: &SaveArguments, at: Timestamp) -> 
 
 /// Chooses a member of the majority to take the snapshot from, and compares its hash with another member's.
 async fn choose(arguments: &SaveArguments) -> Result<SourceChoice, BackupError> {
-    let password = arguments
-        .password_file
-        .as_ref()
-        .map(std::fs::read_to_string)
-        .transpose();
-    let password = password.map_err(|error| BackupError::setting(format!("cannot read --password-file: {error}")))?;
-    let password = password.as_deref().map(password_in);
-    let mut members = etcd::find(&arguments.endpoints, &arguments.certificates, password).await?;
+    let mut members = etcd::find(&arguments.endpoints, &arguments.certificates).await?;
     // A doubtful snapshot is asked for because no majority agrees.
     if !arguments.doubtful {
         members = etcd::keep_majority(members, arguments.endpoints.len()).await?;

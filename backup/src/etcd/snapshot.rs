@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use muster_api::Reason;
 use muster_bolt::snapshot_hash::SnapshotHash;
+use muster_etcd::Failure;
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
-use super::{LiveMember, error_message};
+use super::{LiveMember, explain};
 use crate::error::BackupError;
 
 /// A complete snapshot.
@@ -30,15 +31,22 @@ pub(crate) async fn receive(
 ) -> Result<Received, BackupError> {
     let failed = |why: String| BackupError::new(Reason::SnapshotFailed, format!("{}: {why}", source.url));
     let silent = |_| failed(format!("no snapshot data received for {} s", patience.as_secs()));
-    let refused = |error: etcd_client::Error| failed(error_message(&error));
+    let refused = |failure: Failure| {
+        BackupError::new(
+            Reason::SnapshotFailed,
+            explain(&source.url, &source.connection, &failure),
+        )
+    };
     let closed = |error: std::io::Error| failed(format!("cannot forward the snapshot: {error}"));
-    let mut client = source.client.maintenance_client();
-    let begun = tokio::time::timeout(patience, client.snapshot()).await;
+    let begin = source
+        .connection
+        .ask(|client| async move { client.maintenance_client().snapshot().await });
+    let begun = tokio::time::timeout(patience, begin).await;
     let mut stream = begun.map_err(silent)?.map_err(refused)?;
     let mut hash = SnapshotHash::default();
     loop {
         let part = tokio::time::timeout(patience, stream.message()).await;
-        let Some(part) = part.map_err(silent)?.map_err(refused)? else {
+        let Some(part) = part.map_err(silent)?.map_err(|error| refused(error.into()))? else {
             break;
         };
         hash.push(part.blob());

@@ -3,13 +3,15 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use etcd_client::{Certificate, Client, ConnectOptions, Identity, TlsOptions};
+use etcd_client::Client;
 use futures::future::join_all;
+use muster_api::values::password::WRONG_PASSWORD;
 use muster_api::{HexId, Reason};
+use muster_etcd::{Alarm, CORRUPT, Connection, Connector, Failure, within};
 use muster_membership::{ClusterId, MemberId};
 use url::Url;
 
-use super::error_message;
+use super::dialer::connector;
 use crate::cli::CertificateArguments;
 use crate::error::BackupError;
 
@@ -20,7 +22,7 @@ const STATUS: Duration = Duration::from_secs(5);
 #[derive(Clone)]
 pub(crate) struct LiveMember {
     pub(crate) url: String,
-    pub(crate) client: Client,
+    pub(crate) connection: Connection,
     pub(crate) status: SourceStatus,
 }
 
@@ -32,7 +34,7 @@ pub(crate) struct SourceStatus {
     /// Bytes of the database.
     pub(crate) size: u64,
     applied: u64,
-    leads: bool,
+    pub(crate) leads: bool,
     learner: bool,
     id: u64,
     /// The members for which etcd has raised the alarm `CORRUPT`.
@@ -40,6 +42,11 @@ pub(crate) struct SourceStatus {
 }
 
 impl SourceStatus {
+    /// Whether etcd has raised the alarm `CORRUPT` for this member.
+    pub(crate) fn is_corrupt(&self) -> bool {
+        self.corrupt.contains(&self.id)
+    }
+
     /// The sort key among candidates; the lowest wins. A learner may not have all the data yet, and the leader is busy.
     /// Among the others, the one with the highest applied index lags least.
     fn place(&self) -> (bool, bool, Reverse<u64>) {
@@ -57,16 +64,14 @@ impl muster_compare::Member for LiveMember {
 
     async fn ask<T: Send, F>(
         &self,
-        within: Duration,
+        limit: Duration,
         request: impl FnOnce(Client) -> F + Clone + Send + Sync,
     ) -> Result<T, String>
     where
         F: Future<Output = Result<T, etcd_client::Error>> + Send,
     {
-        // The future is large, and a comparison would otherwise contain many of them.
-        let answer = tokio::time::timeout(within, Box::pin(request(self.client.clone()))).await;
-        let answer = answer.map_err(|_| format!("{}: timed out after {} s", self.url, within.as_secs()))?;
-        answer.map_err(|error| format!("{}: {}", self.url, error_message(&error)))
+        let answer = within(limit, self.connection.ask(request)).await;
+        answer.map_err(|failure| explain(&self.url, &self.connection, &failure))
     }
 }
 
@@ -87,12 +92,8 @@ impl LiveMember {
     /// # Errors
     /// The member no longer responds.
     pub(super) async fn own_revision(&self) -> Result<i64, BackupError> {
-        let mut client = self.client.clone();
-        let status = tokio::time::timeout(STATUS, client.status()).await;
-        let header = status
-            .ok()
-            .and_then(Result::ok)
-            .and_then(|mut status| status.take_header());
+        let status = read_status(&self.connection).await;
+        let header = status.ok().and_then(|mut status| status.take_header());
         header
             .map(|header| header.revision())
             .ok_or_else(|| BackupError::new(Reason::NoMemberAnswers, format!("{} stopped responding", self.url)))
@@ -148,11 +149,10 @@ pub(crate) async fn choose(mut members: Vec<LiveMember>) -> Result<SourceChoice,
 /// No voter responds, or the certificate cannot be used.
 pub(crate) async fn find(
     endpoints: &[Url],
-    certificates: &CertificateArguments,
-    password: Option<&str>,
+    credentials: &CertificateArguments,
 ) -> Result<Vec<LiveMember>, BackupError> {
-    let tls = tls(certificates)?;
-    let asked = endpoints.iter().map(|url| ask(url.as_str(), tls.clone(), password));
+    let connector = connector(credentials)?;
+    let asked = endpoints.iter().map(|url| ask(url.as_str(), &connector));
     let mut live = vec![];
     let mut silent = vec![];
     for answer in join_all(asked).await {
@@ -176,27 +176,19 @@ pub(crate) async fn find(
     Ok(live)
 }
 
-/// Requests the Status of the member at a URL, as root if there is a `password`.
+/// Requests the Status of the member at a URL.
 ///
 /// # Errors
 /// No member responds, for the returned reason.
-pub(crate) async fn ask(url: &str, tls: Option<TlsOptions>, password: Option<&str>) -> Result<LiveMember, String> {
+pub(crate) async fn ask(url: &str, connector: &Connector) -> Result<LiveMember, String> {
     let url = url.trim_end_matches('/').to_owned();
-    let mut options = ConnectOptions::new().with_connect_timeout(STATUS);
-    if let Some(tls) = tls.filter(|_| url.starts_with("https")) {
-        options = options.with_tls(tls);
-    }
-    if let Some(password) = password {
-        options = options.with_user("root", password);
-    }
-    let work = async {
-        let mut client = Client::connect([&url], Some(options)).await?;
-        let status = client.status().await?;
-        Ok::<_, etcd_client::Error>((client, status))
-    };
-    let answer = tokio::time::timeout(STATUS, work).await;
-    let answer = answer.map_err(|_| format!("{url}: timed out after {} s", STATUS.as_secs()))?;
-    let (client, status) = answer.map_err(|error| format!("{url}: {}", error_message(&error)))?;
+    let connection = connector
+        .connect(&url)
+        .await
+        .map_err(|failure| format!("{url}: {failure}"))?;
+    let status = read_status(&connection).await;
+    let status = status.map_err(|failure| explain(&url, &connection, &failure))?;
+    let corrupt = Alarm::among(status.errors()).filter(|alarm| alarm.kind == CORRUPT);
     let header = status
         .header()
         .ok_or_else(|| format!("{url}: the response has no header"))?;
@@ -208,38 +200,30 @@ pub(crate) async fn ask(url: &str, tls: Option<TlsOptions>, password: Option<&st
         leads: status.leader() == header.member_id(),
         learner: status.is_learner(),
         id: header.member_id(),
-        corrupt: status
-            .errors()
-            .iter()
-            .filter_map(|alarm| corrupt_member(alarm))
-            .collect(),
+        corrupt: corrupt.map(|alarm| alarm.member.0).collect(),
     };
-    Ok(LiveMember { url, client, status })
+    Ok(LiveMember {
+        url,
+        connection,
+        status,
+    })
 }
 
-/// The member in an alarm such as `memberID:7 alarm:CORRUPT`.
-pub(crate) fn corrupt_member(alarm: &str) -> Option<u64> {
-    let mut words = alarm.split_whitespace().filter(|_| alarm.contains("alarm:CORRUPT"));
-    words.find_map(|word| word.strip_prefix("memberID:")?.parse().ok())
+async fn read_status(connection: &Connection) -> Result<etcd_client::StatusResponse, Failure> {
+    within(
+        STATUS,
+        connection.ask(|mut client| async move { client.status().await }),
+    )
+    .await
 }
 
-/// Reads the certificates.
-///
-/// # Errors
-/// A file cannot be read.
-pub(crate) fn tls(certificates: &CertificateArguments) -> Result<Option<TlsOptions>, BackupError> {
-    let (Some(folder), Some(name)) = (&certificates.folder, &certificates.server_name) else {
-        return Ok(None);
-    };
-    let read = |file| {
-        let path = folder.join(file);
-        std::fs::read(&path).map_err(|error| BackupError::setting(format!("{}: {error}", path.display())))
-    };
-    let options = TlsOptions::new()
-        .domain_name(name.clone())
-        .ca_certificate(Certificate::from_pem(read("ca.crt")?))
-        .identity(Identity::from_pem(read("tls.crt")?, read("tls.key")?));
-    Ok(Some(options))
+/// The message about a failed request. After a failed login, etcd would only say that the request has no user.
+pub(crate) fn explain(url: &str, connection: &Connection, failure: &Failure) -> String {
+    if failure.is_auth_error() && connection.rejects_password() {
+        format!("{url}: cannot log in as root: {WRONG_PASSWORD}")
+    } else {
+        format!("{url}: {failure}")
+    }
 }
 
 #[cfg(test)]

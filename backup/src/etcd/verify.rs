@@ -8,6 +8,7 @@ use std::net::TcpListener;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
 use etcd_client::{Certificate, Identity, TlsOptions};
@@ -15,12 +16,14 @@ use muster_api::Reason;
 use muster_api::protocol::environment::{is_etcd_flag, is_proxy, is_tool_flag};
 use muster_api::protocol::image::{self, ETCDUTL, GUIDE, PROGRAMS};
 use muster_compare::{Hashes, Pause};
+use muster_etcd::Connector;
 use muster_membership::comparison::Likeness;
 use rcgen::{CertificateParams, DnType, KeyPair};
 use serde_json::Value;
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
+use super::dialer::Dialer;
 use crate::error::BackupError;
 use crate::etcd::{self, LiveMember};
 
@@ -157,8 +160,9 @@ impl Trial {
     /// # Errors
     /// etcd exited first.
     async fn serving(&self, etcd: &mut Child, url: &str, tls: TlsOptions) -> Result<LiveMember, BackupError> {
+        let connector = Connector::new(Arc::new(Dialer(Some(tls))), None);
         loop {
-            if let Ok(member) = etcd::ask(url, Some(tls.clone()), None).await {
+            if let Ok(member) = etcd::ask(url, &connector).await {
                 return Ok(member);
             }
             if let Ok(Some(status)) = etcd.try_wait() {

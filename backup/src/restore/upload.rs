@@ -64,7 +64,7 @@ impl FoundingSeat {
     pub(crate) fn for_upload(arguments: &RestoreArguments, path: Option<&str>) -> Result<Self, BackupError> {
         let mut seat = Self::new(&arguments.to, &arguments.certificates)?;
         seat.path = path.map_or(seat.path, str::to_owned);
-        seat.password_file.clone_from(&arguments.password_file);
+        seat.password_file.clone_from(&arguments.certificates.password_file);
         Ok(seat)
     }
 

@@ -7,6 +7,7 @@ use k8s_openapi::jiff::Timestamp;
 use muster_api::HexId;
 use muster_api::crd::auth::AuthStatus;
 use muster_api::protocol::workload::AuthWish;
+use muster_api::values::password::read_password;
 use muster_membership::{Birth, Workload};
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -16,7 +17,6 @@ use crate::etcd::authentication::{Login, create_agent_user, disable};
 use crate::etcd::{Etcd, Failure};
 use crate::kubernetes::WorkloadReader;
 use crate::pod::certificates::Certificates;
-use crate::pod::root_password::read_password;
 use crate::process::runtime::send_change;
 use crate::sidecar::context::Context;
 use crate::sidecar::flags::client_auth::root_token;
@@ -236,7 +236,7 @@ impl AuthReconciler {
         self.confirm(AuthWish::Off).await?;
         match self.etcd.disable_authentication(&self.url).await {
             Err(refusal) if refusal.is_auth_error() => match login {
-                Login::Done(root) => disable(&self.url, *root).await?,
+                Login::Done(root) => disable(*root).await?,
                 _ => return Err(self.locked_out()),
             },
             done => done?,
@@ -276,7 +276,7 @@ impl AuthReconciler {
         match login {
             Login::Done(root) if !known => {
                 self.confirm(AuthWish::On).await?;
-                create_agent_user(&self.url, *root, &self.user).await?;
+                create_agent_user(*root, &self.user).await?;
             }
             _ if !known => self.take_over(restored, &password).await?,
             Login::WrongPassword => return self.adopt(&password).await,

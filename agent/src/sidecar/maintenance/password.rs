@@ -246,9 +246,7 @@ async fn settle(ctx: &Context, next: &NextPassword, leads: bool, is_new: bool) -
     match login {
         Login::WrongPassword | Login::NoPassword => return Ok(Some(Problem::Rejected)),
         // Adopted or restored data lacks the user of the certificate with which etcdctl and backups connect.
-        Login::Done(root) if is_new && ctx.config.certificates.are_used() => {
-            create_agent_user(&url, *root, &user).await?
-        }
+        Login::Done(root) if is_new && ctx.config.certificates.are_used() => create_agent_user(*root, &user).await?,
         _ => {}
     }
     Ok(None)
@@ -259,7 +257,7 @@ async fn change_to(ctx: &Context, session: &Session, wanted: &str) -> Result<Log
     let url = ctx.local_url();
     for earlier in session.earlier(wanted) {
         if let Login::Done(root) = ctx.etcd.log_in(&url, &earlier).await? {
-            set_root_password(&url, *root, wanted).await?;
+            set_root_password(*root, wanted).await?;
             session.accept(wanted);
             tracing::info!("changed the root password to that in the Secret");
             break;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use futures::future::join_all;
 use muster_api::protocol::workload::AuthWish;
+use muster_api::values::password::read_password;
 use muster_api::values::version::{MINIMUM, MinorVersion, Version};
 use muster_membership::BirthPhase;
 use muster_membership::{EtcdStatus, Reading, Time, VersionGap};
@@ -15,7 +16,6 @@ use super::old_limits::quota_gap;
 use super::old_users::Credentials;
 use super::unread::Cause;
 use crate::etcd::DatabaseUsage;
-use crate::pod::root_password::read_password;
 use crate::sidecar::member::LocalMember;
 
 /// The responses of the external members.

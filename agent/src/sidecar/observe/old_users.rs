@@ -128,7 +128,7 @@ async fn as_root(etcd: &Etcd, url: &str, credentials: &Credentials, denied: bool
         Login::WrongPassword => Err(Lockout::WrongPassword(secret)),
         Login::NoPassword if denied => Err(Lockout::RootHasNoPassword(user)),
         Login::Done(root) if denied => {
-            create_agent_user(url, *root, &user).await?;
+            create_agent_user(*root, &user).await?;
             tracing::info!(user, "created the agents' user in the old cluster");
             Ok(())
         }

@@ -31,9 +31,9 @@ impl Checkpoints {
             return Ok(None);
         };
         // The watched member's hash would match its own data even if that is corrupt, so all members are asked.
-        let tls = &etcd::tls(&arguments.certificates).map_err(|error| EtcdFailure(error.to_string()))?;
+        let connector = &etcd::connector(&arguments.certificates).map_err(|error| EtcdFailure(error.to_string()))?;
         let ask = |url| async move {
-            let member = Member::connect(url, tls.clone()).await.ok()?;
+            let member = Member::connect(url, connector).await.ok()?;
             let is_free = member.cluster == watched.cluster && member.has_compacted(revision).await.ok()?;
             if is_free {
                 member.hash(revision).await.ok()

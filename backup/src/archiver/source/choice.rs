@@ -13,7 +13,7 @@ use super::member::{EtcdFailure, Member};
 use crate::archiver::clock::Clock;
 use crate::archiver::recorder::Read;
 use crate::cli::ArchiveArguments;
-use crate::etcd::{self, LiveMember, Verdict};
+use crate::etcd::{self, Verdict};
 
 /// How long the first attempt waits for further members after a usable one has responded.
 const GRACE: Duration = Duration::from_millis(300);
@@ -21,18 +21,6 @@ const GRACE: Duration = Duration::from_millis(300);
 const FOR_MAJORITY: Duration = Duration::from_secs(10);
 /// The delay between comparisons that have asked all members.
 const PAUSE: Duration = Duration::from_secs(2);
-
-/// A member that serves linearizable reads, with a connection for the watch and one for the comparison.
-struct Candidate {
-    member: Member,
-    live: LiveMember,
-}
-
-impl AsRef<LiveMember> for Candidate {
-    fn as_ref(&self) -> &LiveMember {
-        &self.live
-    }
-}
 
 /// Chooses a member that agrees with a majority, and returns it with its first read. If no majority can be compared in time, any
 /// member will do, provided that none differs. The certificates are reloaded each time.
@@ -51,7 +39,7 @@ pub(crate) async fn choose(
     let (deadline, mut grace) = (Instant::now() + FOR_MAJORITY, Some(GRACE));
     let mut kept = loop {
         let mut candidates = serving(arguments, cluster, grace).await?;
-        candidates.sort_by_key(|Candidate { member, .. }| (Some(&member.url) == failed, member.leads));
+        candidates.sort_by_key(|member| (Some(&member.url) == failed, member.leads()));
         let is_last = grace.is_none() && Instant::now() >= deadline;
         match etcd::judge(candidates, arguments.endpoints.len()).await {
             Verdict::Majority(kept) => break kept,
@@ -64,7 +52,7 @@ pub(crate) async fn choose(
             _ => sleep(PAUSE).await,
         }
     };
-    let member = kept.remove(0).member;
+    let member = kept.remove(0);
     let at = clock.now();
     let revision = member.revision().await?;
     Ok((member, Read { at, revision }))
@@ -75,16 +63,14 @@ async fn serving(
     arguments: &ArchiveArguments,
     cluster: Option<HexId>,
     grace: Option<Duration>,
-) -> Result<Vec<Candidate>, EtcdFailure> {
-    let tls = &etcd::tls(&arguments.certificates).map_err(|error| EtcdFailure(error.to_string()))?;
+) -> Result<Vec<Member>, EtcdFailure> {
+    let connector = &etcd::connector(&arguments.certificates).map_err(|error| EtcdFailure(error.to_string()))?;
     let ask = |url| async move {
-        let member = Member::connect(url, tls.clone()).await?;
-        let live = etcd::ask(url.as_str(), tls.clone(), None).await.map_err(EtcdFailure)?;
-        // This also fails if the address has gone to another cluster in between.
+        let member = Member::connect(url, connector).await?;
         member.revision().await?;
-        Ok::<_, EtcdFailure>(Candidate { member, live })
+        Ok::<_, EtcdFailure>(member)
     };
-    let is_followed = |candidate: &Candidate| cluster.is_none_or(|id| id == candidate.member.cluster);
+    let is_followed = |candidate: &Member| cluster.is_none_or(|id| id == candidate.cluster);
     let mut asked: FuturesUnordered<_> = arguments.endpoints.iter().map(ask).collect();
     let (mut usable, mut failures, mut enough) = (vec![], vec![], None);
     loop {

@@ -62,7 +62,7 @@ async fn revisions(member: &Member, start: i64, clock: &Clock, inputs: &Sender<I
             let response = match next {
                 Ok(Some(response)) => member.checked(response),
                 Ok(None) => Err(member.failure("the watch was closed")),
-                Err(status) => Err(member.refusal(&status)),
+                Err(status) => Err(member.refusal(status)),
             };
             let taken = response.map_err(Break::from).and_then(|response| {
                 bytes += response.encoded_len();

@@ -2,33 +2,22 @@
 
 use std::time::Duration;
 
-use futures::{StreamExt as _, stream};
-use hyper::http::uri::PathAndQuery;
 use muster_api::HexId;
+use muster_etcd::{Connector, Failure, within};
 use prost::Message;
-use tonic::client::Grpc;
-use tonic::metadata::MetadataValue;
-use tonic::transport::{Channel, ClientTlsConfig, Endpoint};
-use tonic::{Request, Status, Streaming};
-use tonic_prost::ProstCodec;
+use tokio::time::timeout;
+use tonic::{Status, Streaming};
 use url::Url;
 
 use super::rpc::{
-    AuthStatusResponse, HashResponse, LeaseResponse, NumberRequest, PlainResponse, RangeRequest, Response,
-    StatusResponse, WatchCreateRequest, WatchRequest, WatchResponse,
+    HashResponse, LeaseResponse, NumberRequest, PlainResponse, RangeRequest, Response, WatchCreateRequest,
+    WatchRequest, WatchResponse,
 };
-use crate::etcd::corrupt_member;
+use crate::etcd::{self, LiveMember};
 use crate::formats::segment::Checkpoint;
 
 /// The timeout of a request. A member that takes longer is lagging or partitioned.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// The HTTP/2 flow-control window of a watch, in bytes.
-const STREAM_WINDOW: u32 = 2 << 20;
-/// The window of the connection. It is larger, so that an unread watch does not block other responses.
-const CONNECTION_WINDOW: u32 = 2 * STREAM_WINDOW;
-/// The maximum size of a message. etcd splits fragments at `--max-request-bytes`, which may exceed gRPC's default
-/// limit.
-const LARGEST_MESSAGE: usize = 1 << 30;
 /// As the key and the end of a range: all keys. Alone: the lowest key.
 const ALL: [u8; 1] = [0];
 
@@ -38,44 +27,50 @@ const ALL: [u8; 1] = [0];
 pub(crate) struct EtcdFailure(pub(crate) String);
 
 /// A member that has answered.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub(crate) struct Member {
     pub(crate) url: Url,
     pub(crate) cluster: HexId,
-    /// Its etcd version, which changes only with a restart.
-    pub(crate) version: String,
-    pub(super) leads: bool,
-    channel: Channel,
+    live: LiveMember,
+}
+
+impl AsRef<LiveMember> for Member {
+    fn as_ref(&self) -> &LiveMember {
+        &self.live
+    }
+}
+
+impl std::fmt::Debug for Member {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}", self.url)
+    }
 }
 
 impl Member {
     /// Connects, and asks for the member's status.
-    pub(super) async fn connect(url: &Url, tls: Option<ClientTlsConfig>) -> Result<Self, EtcdFailure> {
-        let failed = |error: tonic::transport::Error| EtcdFailure(format!("{url}: {}", root_cause(&error)));
-        let mut endpoint = Endpoint::from_shared(url.to_string())
-            .map_err(failed)?
-            .connect_timeout(TIMEOUT)
-            .initial_stream_window_size(STREAM_WINDOW)
-            .initial_connection_window_size(CONNECTION_WINDOW);
-        if let Some(tls) = tls.filter(|_| url.scheme() == "https") {
-            endpoint = endpoint.tls_config(tls).map_err(failed)?;
-        }
-        let mut member = Self {
+    pub(super) async fn connect(url: &Url, connector: &Connector) -> Result<Self, EtcdFailure> {
+        let answer = timeout(TIMEOUT, etcd::ask(url.as_str(), connector)).await;
+        let answer = answer.unwrap_or_else(|_| Err(format!("{url}: timed out after {} s", TIMEOUT.as_secs())));
+        let live = answer.map_err(EtcdFailure)?;
+        let member = Self {
             url: url.clone(),
-            cluster: HexId(0),
-            version: String::new(),
-            leads: false,
-            channel: endpoint.connect_lazy(),
+            cluster: live.status.cluster,
+            live,
         };
-        let status: StatusResponse = member.unchecked("/etcdserverpb.Maintenance/Status", ()).await?;
-        let header = status.header();
-        let mut corrupt = status.errors.iter().filter_map(|alarm| corrupt_member(alarm));
-        if corrupt.any(|id| id == header.member_id) {
+        if member.live.status.is_corrupt() {
             return Err(member.failure("the member has a CORRUPT alarm"));
         }
-        (member.cluster, member.leads) = (HexId(header.cluster_id), status.leader == header.member_id);
-        member.version.clone_from(&status.version);
         Ok(member)
+    }
+
+    /// Its etcd version, which changes only with a restart.
+    pub(crate) fn version(&self) -> &str {
+        &self.live.status.version
+    }
+
+    /// Whether it was the leader when it was connected.
+    pub(super) fn leads(&self) -> bool {
+        self.live.status.leads
     }
 
     /// The cluster's revision, from a linearizable read. A lagging member responds late or never, but not with a lower
@@ -101,7 +96,7 @@ impl Member {
         // Only the refusal of a watch names the revision.
         let mut watch = self.watch(known).await?;
         loop {
-            let response = self.in_time(watch.message()).await?;
+            let response = self.in_time(async { Ok(watch.message().await?) }).await?;
             let response = self.checked(response.ok_or_else(|| self.failure("the watch was closed"))?)?;
             if response.canceled || !response.events.is_empty() {
                 return Ok(Some(response.compact_revision).filter(|revision| *revision > known));
@@ -138,8 +133,11 @@ impl Member {
                 return Ok(None);
             }
         }
-        let status: AuthStatusResponse = self.call("/etcdserverpb.Auth/AuthStatus", ()).await?;
-        Ok(status.enabled.then_some(status.auth_revision))
+        let Some(auth) = self.in_time(self.live.connection.auth_revision()).await? else {
+            return Ok(None);
+        };
+        self.check_cluster(auth.cluster)?;
+        Ok(Some(auth.revision))
     }
 
     /// Watches all keys from a revision on. The responses have yet to be [`Self::checked`].
@@ -150,19 +148,22 @@ impl Member {
             start_revision,
             fragment: true,
         });
-        let requests = stream::iter([WatchRequest { create }]).chain(stream::pending());
-        let path = PathAndQuery::from_static("/etcdserverpb.Watch/Watch");
-        let opened = async {
-            let (mut grpc, codec) = (self.grpc().await?, ProstCodec::<WatchRequest, WatchResponse>::default());
-            grpc.streaming(with_leader(requests), path, codec).await
-        };
-        Ok(self.in_time(opened).await?.into_inner())
+        let opened = self
+            .live
+            .connection
+            .stream("/etcdserverpb.Watch/Watch", WatchRequest { create });
+        self.in_time(opened).await
     }
 
     /// Rejects a response from another cluster: a channel reconnects automatically, and an address can be reassigned.
     pub(super) fn checked<A: Response>(&self, answer: A) -> Result<A, EtcdFailure> {
-        match HexId(answer.header().cluster_id) {
-            id if id == self.cluster => Ok(answer),
+        self.check_cluster(answer.header().cluster_id)?;
+        Ok(answer)
+    }
+
+    fn check_cluster(&self, id: u64) -> Result<(), EtcdFailure> {
+        match HexId(id) {
+            id if id == self.cluster => Ok(()),
             id => Err(self.failure(format_args!("the cluster ID changed from {} to {id}", self.cluster))),
         }
     }
@@ -171,9 +172,8 @@ impl Member {
         EtcdFailure(format!("{}: {why}", self.url))
     }
 
-    pub(super) fn refusal(&self, status: &Status) -> EtcdFailure {
-        let cause = std::error::Error::source(status).map(root_cause);
-        self.failure(cause.as_deref().unwrap_or(status.message()))
+    pub(super) fn refusal(&self, status: Status) -> EtcdFailure {
+        self.failure(Failure::from(status))
     }
 
     /// Reads at a revision, or linearizably for 0.
@@ -187,48 +187,16 @@ impl Member {
         self.call("/etcdserverpb.KV/Range", request).await
     }
 
-    async fn call<A: Response>(&self, path: &'static str, request: impl Message + 'static) -> Result<A, EtcdFailure> {
-        self.checked(self.unchecked(path, request).await?)
+    async fn call<A: Response>(
+        &self,
+        path: &'static str,
+        request: impl Message + Clone + 'static,
+    ) -> Result<A, EtcdFailure> {
+        self.checked(self.in_time(self.live.connection.call(path, request)).await?)
     }
 
-    async fn unchecked<Q, A>(&self, path: &'static str, request: Q) -> Result<A, EtcdFailure>
-    where
-        Q: Message + 'static,
-        A: Response,
-    {
-        let answer = async {
-            let (path, codec) = (PathAndQuery::from_static(path), ProstCodec::<Q, A>::default());
-            self.grpc().await?.unary(with_leader(request), path, codec).await
-        };
-        Ok(self.in_time(answer).await?.into_inner())
+    async fn in_time<T>(&self, request: impl Future<Output = Result<T, Failure>>) -> Result<T, EtcdFailure> {
+        let answer = within(TIMEOUT, request).await;
+        answer.map_err(|failure| EtcdFailure(etcd::explain(self.url.as_str(), &self.live.connection, &failure)))
     }
-
-    async fn grpc(&self) -> Result<Grpc<Channel>, Status> {
-        let mut grpc = Grpc::new(self.channel.clone()).max_decoding_message_size(LARGEST_MESSAGE);
-        grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
-        Ok(grpc)
-    }
-
-    async fn in_time<T>(&self, request: impl Future<Output = Result<T, Status>>) -> Result<T, EtcdFailure> {
-        match tokio::time::timeout(TIMEOUT, request).await {
-            Ok(answer) => answer.map_err(|status| self.refusal(&status)),
-            Err(_) => Err(self.failure(format_args!("no response within {} s", TIMEOUT.as_secs()))),
-        }
-    }
-}
-
-/// Requires a leader. A member without one rejects the request, or closes the watch.
-fn with_leader<T>(message: T) -> Request<T> {
-    let mut request = Request::new(message);
-    let metadata = request.metadata_mut();
-    metadata.insert("hasleader", MetadataValue::from_static("true"));
-    request
-}
-
-/// The innermost error: the outer ones say only "transport error".
-fn root_cause(mut error: &(dyn std::error::Error + 'static)) -> String {
-    while let Some(source) = error.source() {
-        error = source;
-    }
-    error.to_string()
 }

@@ -1,4 +1,4 @@
-//! The messages of etcd's `rpc.proto`, without the fields that are not used here. The client library lacks `AuthStatus`, hides
+//! The messages of etcd's `rpc.proto`, without the fields that are not used here. The client library hides
 //! whether a watch response is a fragment, and only lends its events.
 
 use prost::Message;
@@ -39,14 +39,6 @@ macro_rules! responses {
 
 responses! {
     PlainResponse {}
-    StatusResponse {
-        #[prost(string, tag = "2")]
-        pub(super) version: String,
-        #[prost(uint64, tag = "4")]
-        pub(super) leader: u64,
-        #[prost(string, repeated, tag = "8")]
-        pub(super) errors: Vec<String>,
-    }
     WatchResponse {
         #[prost(bool, tag = "4")]
         pub(super) canceled: bool,
@@ -68,12 +60,6 @@ responses! {
         pub(super) hash: u32,
         #[prost(int64, tag = "3")]
         pub(super) compact_revision: i64,
-    }
-    AuthStatusResponse {
-        #[prost(bool, tag = "2")]
-        pub(super) enabled: bool,
-        #[prost(uint64, tag = "3")]
-        pub(super) auth_revision: u64,
     }
 }
 

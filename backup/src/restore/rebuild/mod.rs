@@ -162,7 +162,7 @@ impl Rebuild<'_> {
     async fn add_users(&self, mut replay: Replay, users: Users<'_>) -> Result<Replay, BackupError> {
         let explain =
             |error: BackupError| BackupError::new(error.reason, format!("cannot read the current users: {error}"));
-        let members = etcd::find(users.endpoints, users.certificates, None).await;
+        let members = etcd::find(users.endpoints, users.certificates).await;
         let choice = etcd::choose(members.map_err(explain)?).await;
         let member = choice.map_err(explain)?.source;
         tracing::info!("taking users and roles from {}", member.url);

@@ -83,7 +83,6 @@ impl UsersReconciler {
                 match digest {
                     Some(digest) => sleep(self.check(&digest).await).await,
                     None => {
-                        self.store.close();
                         self.report.send_replace(None);
                         (self.applied, self.revision, self.failures) = Default::default();
                         std::future::pending().await

@@ -244,7 +244,7 @@ async fn roots_login_token_lets_the_agents_back_in() {
         panic!("root cannot log in")
     };
     // Two writes with one token, the first of which changes the auth revision.
-    create_agent_user(&world.url, *root, AGENTS).await.unwrap();
+    create_agent_user(*root, AGENTS).await.unwrap();
     assert!(world.allows("agent", "put a 1"));
 }
 

@@ -1,4 +1,4 @@
-//! Logs in as root, for an agent that has the password.
+//! Logs in as root, for a program that has the password.
 //!
 //! A login needs a quorum and costs etcd a bcrypt hash, so tokens outlive connections. etcd's default tokens have three
 //! traps (`auth/simple_token.go`), which is why each endpoint has its own:
@@ -14,22 +14,13 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use etcd_client::{BalancedChannelBuilder, Channel};
 use hyper::header::HeaderValue;
-use hyper::{Request, Uri};
-use muster_api::values::password::WRONG_PASSWORD;
-use tokio::sync::mpsc::Sender;
+use muster_api::values::password::{PREVIOUS, WRONG_PASSWORD, read_password};
 use tokio::task::JoinHandle;
-use tonic::transport::Endpoint;
-use tonic::transport::channel::Change;
-use tower::ServiceExt as _;
-use tower::util::BoxCloneSyncService;
 
-use super::Failure;
-use super::auth_calls::AuthCalls;
-use crate::pod::certificates::Certificates;
-use crate::pod::root_password::{PREVIOUS, read_password};
-use crate::process::runtime::lock;
+use crate::auth_calls;
+use crate::channel::{self, Dial, TokenSlot, lock};
+use crate::failure::Failure;
 
 /// The backoff after a login, if another one is unlikely to help.
 const LOGIN_BACKOFF: Duration = Duration::from_secs(5);
@@ -39,9 +30,9 @@ const SLOWEST_LOGIN: Duration = Duration::from_secs(10);
 const SUSPECT: u32 = 3;
 
 /// Root's passwords, and the tokens by endpoint. It is not `Debug`, so that neither can be logged.
-pub(crate) struct Session {
+pub struct Session {
     file: PathBuf,
-    certificates: Certificates,
+    dial: Arc<dyn Dial>,
     /// The password that etcd accepted last. It is kept only in memory.
     accepted: Mutex<String>,
     /// When that password became known.
@@ -53,8 +44,8 @@ pub(crate) struct Session {
 
 /// The token for one endpoint.
 #[derive(Default)]
-pub(super) struct Token {
-    value: Mutex<Option<HeaderValue>>,
+struct Token {
+    value: TokenSlot,
     /// The number of timeouts and broken connections since the last success.
     unanswered: AtomicU32,
     /// When etcd last rejected the token, unless a request has succeeded since.
@@ -70,10 +61,10 @@ struct Attempt {
 }
 
 impl Session {
-    pub(super) fn new(file: PathBuf, certificates: Certificates) -> Self {
+    pub(crate) fn new(file: PathBuf, dial: Arc<dyn Dial>) -> Self {
         Self {
             file,
-            certificates,
+            dial,
             accepted: Mutex::default(),
             accepted_at: Mutex::new(Instant::now()),
             was_rejected: AtomicBool::default(),
@@ -82,12 +73,12 @@ impl Session {
     }
 
     /// The password in the Secret.
-    pub(crate) fn wanted(&self) -> String {
+    pub fn wanted(&self) -> String {
         read_password(&self.file)
     }
 
     /// The other passwords that root may still have.
-    pub(crate) fn earlier(&self, wanted: &str) -> Vec<String> {
+    pub fn earlier(&self, wanted: &str) -> Vec<String> {
         let previous = read_password(&self.file.with_file_name(PREVIOUS));
         let mut all = vec![lock(&self.accepted).clone(), previous];
         all.dedup();
@@ -96,7 +87,7 @@ impl Session {
     }
 
     /// Remembers a password that etcd has accepted.
-    pub(crate) fn accept(&self, password: &str) {
+    pub fn accept(&self, password: &str) {
         if !self.has_accepted(password) {
             password.clone_into(&mut lock(&self.accepted));
             *lock(&self.accepted_at) = Instant::now();
@@ -104,41 +95,55 @@ impl Session {
     }
 
     /// Whether etcd has rejected all known passwords since the last call.
-    pub(crate) fn take_rejection(&self) -> bool {
+    pub fn take_rejection(&self) -> bool {
         self.was_rejected.swap(false, Ordering::Relaxed)
     }
 
-    pub(crate) fn has_accepted(&self, password: &str) -> bool {
+    /// Whether this is the password that etcd accepted last.
+    pub fn has_accepted(&self, password: &str) -> bool {
         *lock(&self.accepted) == password
     }
 
-    pub(super) fn token(&self, url: &str) -> Arc<Token> {
+    /// The token that connections to `url` send.
+    pub(crate) fn slot(&self, url: &str) -> TokenSlot {
+        self.token(url).value.clone()
+    }
+
+    /// Whether etcd has rejected all known passwords at the last login for `url`.
+    pub fn is_rejected(&self, url: &str) -> bool {
+        let token = self.token(url);
+        let last = token.last.try_lock();
+        last.is_ok_and(|last| last.is_some_and(|attempt| !attempt.succeeded))
+    }
+
+    fn token(&self, url: &str) -> Arc<Token> {
         lock(&self.tokens).entry(url.to_owned()).or_default().clone()
     }
 
-    pub(super) fn retain(&self, keep: impl Fn(&str) -> bool) {
+    /// Forgets the tokens of all endpoints for which `keep` returns false.
+    pub fn retain(&self, keep: impl Fn(&str) -> bool) {
         lock(&self.tokens).retain(|url, _| keep(url));
     }
 
     /// Records that a request to `url` got no response, which its token may have caused.
-    pub(super) fn suspect(&self, url: &str) {
+    pub fn suspect(&self, url: &str) {
         self.token(url).unanswered.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Records that a request to `url` has succeeded.
-    pub(super) fn trust(&self, url: &str) {
+    pub(crate) fn trust(&self, url: &str) {
         let token = self.token(url);
         token.unanswered.store(0, Ordering::Relaxed);
         *lock(&token.rejected_at) = None;
     }
 
     /// Whether requests to `url` wait for a login, because it has just rejected the token.
-    pub(crate) fn awaits_login(&self, url: &str) -> bool {
+    pub fn awaits_login(&self, url: &str) -> bool {
         lock(&self.token(url).rejected_at).is_some_and(|at| at.elapsed() < SLOWEST_LOGIN)
     }
 
     /// Replaces a suspect token in the background. It stays in use until then, because there may be no quorum.
-    pub(super) fn check(self: &Arc<Self>, url: &str) {
+    pub(crate) fn check(self: &Arc<Self>, url: &str) {
         let token = self.token(url);
         let is_due = (token.last.try_lock()).is_ok_and(|last| last.is_some_and(|it| it.at.elapsed() >= LOGIN_BACKOFF));
         if is_due && token.unanswered.load(Ordering::Relaxed) >= SUSPECT && lock(&token.value).is_some() {
@@ -147,7 +152,7 @@ impl Session {
     }
 
     /// Replaces the token after `url` has rejected a request that was sent at `sent`.
-    pub(super) async fn renew(self: &Arc<Self>, url: &str, sent: Instant) {
+    pub(crate) async fn renew(self: &Arc<Self>, url: &str, sent: Instant) {
         *lock(&self.token(url).rejected_at) = Some(Instant::now());
         _ = self.spawn_login(url, sent, true).await;
     }
@@ -198,42 +203,19 @@ impl Session {
 
     /// Returns `None` if etcd rejects every known password.
     async fn log_in_at(&self, url: &str) -> Result<Option<HeaderValue>, Failure> {
-        let (calls, wanted) = (AuthCalls::new(url.to_owned(), self.certificates.clone()), self.wanted());
+        let channel = channel::open(&*self.dial, url, TokenSlot::default()).await?;
+        let wanted = self.wanted();
         for password in [vec![wanted.clone()], self.earlier(&wanted)].concat() {
-            match calls.log_in("root", &password).await {
-                Err(failure) if failure.to_string().contains(WRONG_PASSWORD) => {}
+            match auth_calls::log_in(&channel, &password).await {
+                Err(failure) if failure.says(WRONG_PASSWORD) => {}
                 Err(failure) => return Err(failure),
                 Ok(token) => {
                     self.accept(&password);
-                    let mut token = HeaderValue::try_from(token).ok();
-                    token.iter_mut().for_each(|it| it.set_sensitive(true));
-                    return Ok(token);
+                    return Ok(Some(token));
                 }
             }
         }
         self.was_rejected.store(true, Ordering::Relaxed);
         Ok(None)
-    }
-}
-
-/// Builds a connection that sends an endpoint's current token, if any, with each request.
-pub(super) struct WithToken(pub(super) Option<Arc<Token>>);
-
-impl BalancedChannelBuilder for WithToken {
-    type Error = tonic::transport::Error;
-
-    fn balanced_channel(self, buffer: usize) -> Result<(Channel, Sender<Change<Uri, Endpoint>>), Self::Error> {
-        let (channel, endpoints) = tonic::transport::Channel::balance_channel(buffer);
-        let Some(token) = self.0 else {
-            return Ok((Channel::Tonic(channel), endpoints));
-        };
-        let channel = channel.map_request(move |mut request: Request<tonic::body::Body>| {
-            if let Some(value) = lock(&token.value).clone() {
-                request.headers_mut().insert("token", value);
-            }
-            request
-        });
-        let channel = BoxCloneSyncService::new(channel.map_err(tower::BoxError::from));
-        Ok((Channel::Custom(channel), endpoints))
     }
 }
