@@ -3,6 +3,7 @@
 
 use std::fs::File;
 use std::io::{self, ErrorKind};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use tokio::io::{AsyncWriteExt as _, BufWriter};
@@ -11,6 +12,8 @@ use tokio::io::{AsyncWriteExt as _, BufWriter};
 pub(super) const VOLUME: &str = "LocalFileSystem";
 /// Bytes that are written at a time.
 const WRITE: usize = 1 << 20;
+/// A backup has all keys and the hashes of the passwords. The group can read it, because a restore may run under another user ID.
+const MODE: u32 = 0o640;
 
 #[derive(Debug, thiserror::Error)]
 #[error("{}: {source}", path.display())]
@@ -123,7 +126,7 @@ fn create_new(path: &Path) -> io::Result<File> {
         return Err(error);
     }
     // Not `File::create_new`, which also opens for reading.
-    File::options().write(true).create_new(true).open(path)
+    File::options().write(true).create_new(true).mode(MODE).open(path)
 }
 
 fn publish(path: &Path) -> io::Result<()> {
@@ -191,5 +194,20 @@ fn failed(path: &Path) -> impl Fn(io::Error) -> object_store::Error + '_ {
             path: path.to_owned(),
             source,
         }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::MetadataExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn other_users_cannot_read_a_backup() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("ns/db/snapshot");
+        assert!(write_new(path.clone(), b"keys").await.unwrap());
+        assert_eq!(path.metadata().unwrap().mode() & 0o607, 0o600);
     }
 }
