@@ -71,8 +71,10 @@ pub(super) struct Found {
 pub(super) enum Lockout {
     /// They would lack the password in another chart's Secret.
     LosesSecret,
-    /// Their password is empty, or it does not exist yet and the present agents would not read it in time.
+    /// Their password is empty, or is not text.
     NoPassword,
+    /// Their password is longer than etcd can hash.
+    TooLong,
     /// etcd rejects their password, and the previous one too.
     Rejected,
     /// Their certificates are left from an earlier release, whose CA is gone.

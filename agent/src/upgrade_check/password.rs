@@ -19,7 +19,7 @@ use super::read::api;
 use crate::etcd::Etcd;
 use crate::etcd::authentication::Login;
 use crate::pod::certificates::Certificates;
-use crate::pod::root_password::VARIABLE;
+use crate::pod::root_password::{LENGTHS, VARIABLE};
 
 /// The key in the Secret of Bitnami's chart, which has the StatefulSet's name.
 const BITNAMI_KEY: &str = "etcd-root-password";
@@ -59,10 +59,25 @@ impl Credentials {
                 secret => Ok(secret?.filter(|it| self.loses(it)).map(|_| Lockout::LosesSecret)),
             };
         }
+        if let Some(unusable) = self.unusable()
+            && found.replaces_pods(change)
+        {
+            return Ok(Some(unusable));
+        }
         if self.password_file.is_some() && found.risks_login(change) {
             Ok(self.log_in(found).await)
         } else {
             Ok(None)
+        }
+    }
+
+    /// Why etcd could not take the password. An open cluster would then stay open, and any other keep its old one.
+    pub(super) fn unusable(&self) -> Option<Lockout> {
+        let file = self.password_file.as_ref().filter(|file| file.exists())?;
+        match read_password(file).len() {
+            0 => Some(Lockout::NoPassword),
+            length if !LENGTHS.contains(&length) => Some(Lockout::TooLong),
+            _ => None,
         }
     }
 
@@ -107,7 +122,7 @@ impl Credentials {
         let (etcd, passwords) = (Etcd::new(self.certificates.clone()), self.passwords());
         if passwords.is_empty() {
             // A missing password may still arrive, and the agents give it to root before they terminate.
-            return (!self.is_missing()).then_some(Lockout::NoPassword);
+            return None;
         }
         'members: for address in found.serving().filter_map(|pod| pod.address) {
             let url = format!(

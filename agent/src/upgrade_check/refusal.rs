@@ -54,9 +54,13 @@ impl Lockout {
                 ))
                 .with(Some(Cure::KeepPassword(names.to_string()))),
             Self::NoPassword => Risky.because(
-                "the Secret in auth.rbac.existingSecret has an empty root password under its key, or none yet. Put the password \
+                "the Secret in auth.rbac.existingSecret has no text under the root password's key. Put the password \
                  there before the upgrade that names it. If the password is a new one, add the present one under the same \
                  key followed by -previous",
+            ),
+            Self::TooLong => Impossible.because(
+                "the root password in auth.rbac.existingSecret has more than 72 bytes, which etcd cannot hash, so it would not \
+                 take effect. Put a shorter one into the Secret, and upgrade again",
             ),
             Self::Rejected => Risky.because(
                 "etcd rejects the root password of the new pods. To keep the clients' password, use the former values \

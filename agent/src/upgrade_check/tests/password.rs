@@ -29,6 +29,7 @@ fn a_lockout_is_refused_with_its_steps() {
     let case = |lockout| healthy(3).rolling().with(|found, _| found.lockout = Some(lockout));
     case(Lockout::Rejected).expect_refusal("etcd-root-password-previous");
     case(Lockout::NoPassword).expect_refusal("Put the password there");
+    case(Lockout::TooLong).expect_refusal("more than 72 bytes");
     let moving = case(Lockout::LosesSecret).with(|found, _| found.is_foreign = true);
     moving.expect_refusal("KeepPassword");
 }
@@ -66,7 +67,7 @@ fn a_move_must_keep_the_password_of_the_other_chart() {
 }
 
 #[tokio::test]
-async fn a_missing_password_may_still_arrive_but_an_empty_one_is_a_lockout() {
+async fn a_missing_password_may_still_arrive_but_an_unusable_one_is_a_lockout() {
     let folder = tempfile::tempdir().unwrap();
     let credentials = Credentials {
         password_file: Some(folder.path().join("password")),
@@ -74,9 +75,15 @@ async fn a_missing_password_may_still_arrive_but_an_empty_one_is_a_lockout() {
     };
     let found = healthy(1).found;
     assert_eq!(credentials.log_in(&found).await, None);
-    for empty in ["", "\n"] {
-        std::fs::write(folder.path().join("password"), empty).unwrap();
-        assert_eq!(credentials.log_in(&found).await, Some(Lockout::NoPassword));
+    assert_eq!(credentials.unusable(), None);
+    for (password, expected) in [
+        (String::new(), Some(Lockout::NoPassword)),
+        ("\n".to_owned(), Some(Lockout::NoPassword)),
+        ("x".repeat(72) + "\n", None),
+        ("x".repeat(128), Some(Lockout::TooLong)),
+    ] {
+        std::fs::write(folder.path().join("password"), password).unwrap();
+        assert_eq!(credentials.unusable(), expected);
     }
 }
 
