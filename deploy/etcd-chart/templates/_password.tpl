@@ -123,17 +123,24 @@ Pass them all again.
 {{- end }}
 
 {{/*
-Prints something if anyone but Helm was the last to write the password in a Secret. The manager that has created it owns its type.
+The finding if rootPassword would replace a password in the chart's Secret that clients may have. Only an upgrade may, and only if the chart
+wrote that password itself, as the digest beside it shows, or if the values name it as the previous one.
 */}}
-{{- define "muster-etcd.isEdited" -}}
-{{- $isEdited := false }}
-{{- $isHelms := false }}
-{{- range dig "metadata" "managedFields" list . }}
-{{- if hasKey (dig "fieldsV1" "f:data" dict .) "f:etcd-root-password" }}
-{{- if or (hasKey .fieldsV1 "f:type") (contains "helm" (lower .manager)) }}{{ $isHelms = true }}{{ else }}{{ $isEdited = true }}{{ end }}
+{{- define "muster-etcd.findings.overwrite" -}}
+{{- $rbac := .Values.auth.rbac }}
+{{- $name := include "muster-etcd.name" . }}
+{{- $data := dig "data" dict (lookup "v1" "Secret" .Release.Namespace $name) }}
+{{- $present := dig "etcd-root-password" "" $data | b64dec }}
+{{- $isWritten := eq (dig "etcd-root-password-digest" "" $data | b64dec) (sha256sum $present) }}
+{{- if has $present (list "" $rbac.rootPassword) }}
+{{- else if .Release.IsInstall }}
+REFUSED: VALUES.auth.rbac.rootPassword would overwrite another password in the Secret {{ $name }}, which existing data or clients may need. To keep that one, add this, or else delete the Secret first (docs/guides/etcd-chart.md#delete-everything):
+  --set VALUES.auth.rbac.existingSecret={{ $name }}
+{{- else if not (or $isWritten (eq (trimSuffix "\n" $present) $rbac.previousRootPassword)) }}
+REFUSED: VALUES.auth.rbac.rootPassword would overwrite a password in the Secret {{ $name }} that the chart has no record of writing, and lock its clients out. To keep that one, add:
+  --set VALUES.auth.rbac.existingSecret={{ $name }},VALUES.auth.rbac.rootPassword=
+  To replace it, give it as VALUES.auth.rbac.previousRootPassword.
 {{- end }}
-{{- end }}
-{{- if and $isEdited (not $isHelms) }}yes{{ end }}
 {{- end }}
 
 {{- define "muster-etcd.findings.password" -}}
@@ -153,19 +160,8 @@ WARNING: VALUES.auth.rbac.{{ . }} is ignored, because the passwords come from ex
 {{- end }}
 {{- else if gt (len $rbac.rootPassword) 72 }}
 REFUSED: VALUES.auth.rbac.rootPassword has more than 72 bytes, which etcd cannot hash. Choose a shorter one.
-{{- else if not $rbac.previousRootPassword }}
-{{- $name := include "muster-etcd.name" . }}
-{{- $secret := lookup "v1" "Secret" .Release.Namespace $name }}
-{{- $hasData := eq (dig "data" "phase" "" (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-birth"))) "formed" }}
-{{- if or (not $hasData) (has (dig "data" "etcd-root-password" "" $secret) (list "" (b64enc $rbac.rootPassword))) }}
-{{- else if .Release.IsInstall }}
-REFUSED: VALUES.auth.rbac.rootPassword would overwrite the one in the Secret {{ $name }}, which the data of an earlier release needs. To keep that data and its clients, add this, or else delete the data first (docs/guides/etcd-chart.md#uninstall):
-  --set VALUES.auth.rbac.existingSecret={{ $name }}
-{{- else if include "muster-etcd.isEdited" $secret }}
-REFUSED: VALUES.auth.rbac.rootPassword would overwrite the password that somebody has put into the Secret {{ $name }}, and lock its clients out. To keep that one, add:
-  --set VALUES.auth.rbac.existingSecret={{ $name }},VALUES.auth.rbac.rootPassword=
-  To replace it, give it as VALUES.auth.rbac.previousRootPassword.
-{{- end }}
+{{- else }}
+{{- include "muster-etcd.findings.overwrite" . }}
 {{- end }}
 {{- if and $rbac.create .Values.handOver (eq .Values.tls.mode "Disabled") }}
 REFUSED: VALUES.handOver cannot keep a password without TLS, because the operator's agents authenticate with certificates. Save the data with `kubectl muster snapshot`, and restore it into an EtcdCluster with spec.auth. Or turn authentication off first, hand over, and then enable TLS and spec.auth: see docs/guides/etcd-chart-password.md. Until then, set VALUES.handOver=false

@@ -89,7 +89,7 @@ func TestEtcdChartValuesReachTheObjects(t *testing.T) {
 		{"", "ConfigMap ns/shop-etcd-birth", "metadata.annotations", `"helm.sh/resource-policy":"keep"`},
 		{"", "ConfigMap ns/shop-etcd-birth", "metadata.annotations", `sync-options":"Prune=false"`},
 		{"", "Service ns/shop-etcd", "spec.ports", `[{"appProtocol":"tcp","name":"client","port":2379}]`},
-		{password, "Secret ns/shop-etcd", "data", `{"etcd-root-password":"b3Blbi1zZXNhbWU="}`},
+		{password, "Secret ns/shop-etcd", "data", `{"etcd-root-password":"b3Blbi1zZXNhbWU=","etcd-root-password-digest":`},
 		{"auth.rbac.enabled=true auth.rbac.rootPassword=12345678", "Secret ns/shop-etcd", "data", `"MTIzNDU2Nzg="`},
 		{"auth.rbac.create=true auth.rbac.existingSecret=s auth.rbac.existingSecretPasswordKey=k", etcdSet, pod + "volumes", `"k-previous"`},
 		{bucket, "CronJob ns/shop-etcd-snapshotter", "spec.jobTemplate." + pod + "containers.args", `"--keep-last=48"`},
