@@ -1,5 +1,6 @@
 //! What the whole sidecar shares: the configuration, the clients, the monotonic clock, and two values that tasks watch.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -157,13 +158,21 @@ impl Context {
         }
     }
 
-    /// The root password that an empty cluster is to start with, if it is to have one. It is empty while its Secret is missing.
-    pub(crate) fn first_password(&self) -> Option<String> {
-        if let Some(session) = self.etcd.session() {
-            return Some(session.wanted());
-        }
+    /// The file with the root password that a new cluster is to start with, if it is to have one.
+    pub(crate) fn first_password_file(&self) -> Option<PathBuf> {
         let is_requested = self.workload.settings().auth == AuthWish::On;
-        is_requested.then(|| read_password(&self.config.certificates.root_password()))
+        let beside_certificates = is_requested.then(|| self.config.certificates.root_password());
+        self.config.password_file.clone().or(beside_certificates)
+    }
+
+    /// That password. It is empty while its Secret is missing.
+    pub(crate) fn first_password(&self) -> Option<String> {
+        self.first_password_file().map(|file| read_password(&file))
+    }
+
+    /// The common name in the agents' certificates, which is their user in etcd.
+    pub(crate) fn agents_user(&self) -> String {
+        self.names.member_common_name(&self.config.namespace)
     }
 
     /// Whether etcd last exited because its disk was full.

@@ -46,17 +46,31 @@ struct Role {
     name: Vec<u8>,
 }
 
-/// Replaces the user root in a temporary file, and enables authentication. `options` are etcd's. The snapshot loses its
-/// integrity hash.
+/// Replaces the user root and that of the `agents`' certificate in a temporary file, and enables authentication. `options` are etcd's.
+/// The snapshot loses its integrity hash.
 ///
 /// # Errors
 /// The file is not a database, or cannot be written.
-pub(crate) fn set_password(snapshot: &Path, password: &str, options: &[String]) -> Result<(), BoltError> {
+pub(crate) fn set_password(snapshot: &Path, password: &str, agents: &str, options: &[String]) -> Result<(), BoltError> {
     let is_changed = |name: &[u8]| [SETTINGS, USERS, ROLES].contains(&name);
     let mut buckets = Database::open(snapshot)?.buckets(is_changed)?;
     buckets.retain(|name, _| is_changed(name));
     add_root(&mut buckets, password, options)?;
+    add_agents(&mut buckets, agents);
     muster_bolt::amend(&File::options().read(true).write(true).open(snapshot)?, &buckets)
+}
+
+/// Whether authentication is enabled in a database. It is not in a file that cannot be read.
+pub(crate) fn demands_login(database: &Path) -> bool {
+    let buckets = Database::open(database).and_then(|database| database.buckets(|name| name == SETTINGS));
+    buckets.is_ok_and(|buckets| is_enabled(&buckets))
+}
+
+fn is_enabled(buckets: &Buckets) -> bool {
+    buckets
+        .get(SETTINGS)
+        .and_then(|settings| settings.value(b"authEnabled"))
+        == Some(&[1])
 }
 
 /// Whether authentication is enabled in a database, and root has this password.
@@ -68,7 +82,7 @@ pub(crate) fn has_password(database: &Path, password: &str) -> Result<bool, Bolt
     let value = |bucket: &[u8], key: &[u8]| buckets.get(bucket)?.value(key);
     let root = value(USERS, ROOT).and_then(|root| User::decode(root).ok());
     let matches = |root: User| bcrypt::verify(password, &String::from_utf8_lossy(&root.hash)).unwrap_or(false);
-    Ok(value(SETTINGS, b"authEnabled") == Some(&[1]) && root.is_some_and(matches))
+    Ok(is_enabled(&buckets) && root.is_some_and(matches))
 }
 
 /// A database without keys, in which authentication is enabled. Besides root, it has the user of the `agents`' certificate.
@@ -78,17 +92,19 @@ pub(crate) fn has_password(database: &Path, password: &str) -> Result<bool, Bolt
 pub(crate) fn empty_database(password: &str, agents: &str, options: &[String]) -> Result<Vec<u8>, BoltError> {
     let mut buckets = Buckets::from(REQUIRED.map(|name| (name.into(), Bucket::default())));
     add_root(&mut buckets, password, options)?;
+    add_agents(&mut buckets, agents);
+    muster_bolt::to_bytes(&buckets, PAGE_SIZE)
+}
+
+fn add_agents(buckets: &mut Buckets, name: &str) {
     let user = User {
-        name: agents.into(),
+        name: name.into(),
         hash: Vec::new(),
         roles: vec![ROOT.into()],
         options: Some(UserOptions { no_password: true }),
     };
-    buckets
-        .entry(USERS.into())
-        .or_default()
-        .put(agents.as_bytes(), user.encode_to_vec());
-    muster_bolt::to_bytes(&buckets, PAGE_SIZE)
+    let users = buckets.entry(USERS.into()).or_default();
+    users.put(name.as_bytes(), user.encode_to_vec());
 }
 
 fn add_root(buckets: &mut Buckets, password: &str, options: &[String]) -> Result<(), BoltError> {

@@ -18,13 +18,13 @@ impl Executor {
     /// The password in the Secret, if the data that a recovery starts from has another one. That one may be lost.
     pub(super) fn password_to_set(&self, member: &LocalMember) -> Option<String> {
         let record = member.observed.known_record()?;
-        // An adopted cluster keeps the password that its clients have.
-        if record.adopts {
-            return None;
-        }
         let password = self.ctx.first_password().filter(|it| LENGTHS.contains(&it.len()))?;
         let kept = member.awaited_snapshot().filter(|file| file.exists());
         let database = kept.unwrap_or(member.volume.as_ref()?.database());
+        // An adopted cluster keeps the password that its clients have.
+        if record.adopts && root_user::demands_login(&database) {
+            return None;
+        }
         // If the file is not a database, `etcdutl` reports the error.
         let has_it = root_user::has_password(&database, &password).unwrap_or(true);
         (!has_it).then_some(password)
@@ -42,7 +42,7 @@ impl Executor {
         };
         let copy = snapshot.with_extension("part");
         std::fs::copy(&snapshot, &copy).context("cannot copy the database to set the root password")?;
-        root_user::set_password(&copy, &password, &self.ctx.options)?;
+        root_user::set_password(&copy, &password, &self.ctx.agents_user(), &self.ctx.options)?;
         std::fs::File::open(&copy)?.sync_all()?;
         std::fs::rename(&copy, &snapshot)?;
         if let Some(session) = self.ctx.etcd.session() {
@@ -76,8 +76,7 @@ impl Executor {
             tracing::warn!("the image has no etcdutl, so etcd is open until the agent has enabled authentication");
             return Ok(None);
         }
-        let agents = self.ctx.names.member_common_name(&self.ctx.config.namespace);
-        let database = root_user::empty_database(&password, &agents, seat.options)?;
+        let database = root_user::empty_database(&password, &self.ctx.agents_user(), seat.options)?;
         // It is written again before each attempt, so it need not be durable.
         let file = self.ctx.config.run_dir().join("users.db");
         std::fs::write(&file, database)?;

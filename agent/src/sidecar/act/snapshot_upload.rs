@@ -23,7 +23,7 @@ use muster_api::protocol::names::SNAPSHOT_PORT;
 use muster_api::protocol::rollback::record as rollback;
 use muster_api::protocol::snapshot_source::{OWN_SNAPSHOTS_PATH, SOURCE_HEADER, SnapshotSource};
 use muster_api::values::flags::limits::QUOTA;
-use muster_api::values::password::basic_authorization;
+use muster_api::values::password::{basic_authorization, read_password};
 use muster_bolt::BoltError;
 use muster_bolt::snapshot_hash::{SnapshotDamage, SnapshotHash};
 use muster_membership::{Action, Decision};
@@ -73,8 +73,12 @@ pub(crate) struct SnapshotUpload {
 pub(crate) struct TargetEtcd {
     image: String,
     options: Vec<String>,
-    /// The agent's client, which has root's password in a pod of the etcd chart.
+    /// The agent's client, which may log in with root's password.
     client: Etcd,
+    /// The file with root's password, if etcd is to demand one.
+    password_file: Option<PathBuf>,
+    /// The common name in the agents' certificates.
+    agents: String,
     /// The rollback ID, if the snapshot is staged while etcd is serving.
     rollback: Option<String>,
 }
@@ -341,18 +345,22 @@ async fn write(
     Ok(bytes)
 }
 
-/// Gives root the password in the Secret, if the pod has one.
+/// Gives root the password in the Secret, if etcd is to demand one.
 async fn set_password(part: &Path, etcd: &TargetEtcd) -> Result<(), UploadError> {
-    let Some(session) = etcd.client.session() else {
+    let Some(password) = etcd.password_file.as_deref().map(read_password) else {
         return Ok(());
     };
-    let (part, password, options) = (part.to_owned(), session.wanted(), etcd.options.clone());
     if !LENGTHS.contains(&password.len()) {
         return Err(UploadError::UnusablePassword);
     }
-    // The Secret may change before etcd has started.
-    session.accept(&password);
-    let set = tokio::task::spawn_blocking(move || root_user::set_password(&part, &password, &options));
+    if let Some(session) = etcd.client.session() {
+        // The Secret may change before etcd has started.
+        session.accept(&password);
+    }
+    let part = part.to_owned();
+    let agents = etcd.agents.clone();
+    let options = etcd.options.clone();
+    let set = tokio::task::spawn_blocking(move || root_user::set_password(&part, &password, &agents, &options));
     set.await.map_err(io::Error::other)?.map_err(|error| match error {
         BoltError::Corrupt(_) => UploadError::NoDatabase,
         BoltError::Read(error) | BoltError::Write(error) => UploadError::Disk(error),
@@ -377,8 +385,11 @@ impl Executor {
         let uploaded = rollback.is_none() && (starts || member.observed.disk.snapshot.is_some());
         let file = if lists { None } else { file };
         let is_wanted = lists || file.is_some();
+        let password_file = self.ctx.first_password_file();
+        let is_outdated =
+            |expected: &ExpectedSnapshot| expected.file != file || expected.etcd.password_file != password_file;
         self.upload
-            .take_if(|upload| uploaded || !is_wanted || upload.expected.file != file);
+            .take_if(|upload| uploaded || !is_wanted || is_outdated(&upload.expected));
         let waits = lists || rollback.is_some() || decision.reason == Some(Reason::WaitingForSnapshot);
         let (true, None, Some(volume)) = (is_wanted && waits, &self.upload, &member.volume) else {
             return;
@@ -399,6 +410,8 @@ impl Executor {
             image: self.ctx.config.etcd_image.clone(),
             options: self.ctx.options.clone(),
             client: self.ctx.etcd.clone(),
+            password_file,
+            agents: self.ctx.agents_user(),
             rollback: rollback.map(str::to_owned),
         };
         match SnapshotUpload::open(address, self.ctx.config.certificates.clone(), file, etcd, uploaded).await {

@@ -50,7 +50,7 @@ impl Executor {
         let beside_others = has_external_members(member, plan)?;
         let own_key = self.own_token_key(member, plan)?;
         let data_dir = self.ctx.config.data_dir();
-        let common_name = self.ctx.names.member_common_name(&self.ctx.config.namespace);
+        let common_name = self.ctx.agents_user();
         let peer_url = member.observed.me.peer_url.clone();
         let seat = SeatFlags {
             certificates: &self.ctx.config.certificates,

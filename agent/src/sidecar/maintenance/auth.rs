@@ -125,7 +125,7 @@ pub(super) fn start(ctx: &Context, status: watch::Sender<Option<AuthStatus>>) ->
         etcd: ctx.etcd.clone(),
         workload: ctx.workload.clone(),
         url: ctx.local_url(),
-        user: ctx.names.member_common_name(&ctx.config.namespace),
+        user: ctx.agents_user(),
         pod: ctx.config.pod.clone(),
         namespace: ctx.config.namespace.clone(),
         secret: ctx.names.root_password(),

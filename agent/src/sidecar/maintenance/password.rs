@@ -225,7 +225,7 @@ async fn settle(ctx: &Context, next: &NextPassword, leads: bool, is_new: bool) -
     let Some(session) = etcd.session() else {
         return Ok(etcd.locks_agents_out(&url).await?.then_some(Problem::Missing));
     };
-    let (wanted, user) = (session.wanted(), ctx.names.member_common_name(&ctx.config.namespace));
+    let (wanted, user) = (session.wanted(), ctx.agents_user());
     if !LENGTHS.contains(&wanted.len()) {
         return Ok(Some(Problem::Unusable));
     }

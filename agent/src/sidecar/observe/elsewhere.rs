@@ -70,7 +70,7 @@ impl Observer {
         let (ctx, urls) = (&self.ctx, self.ctx.etcd.elsewhere());
         let manages_root = ctx.workload.settings().auth == AuthWish::On;
         let credentials = Credentials {
-            user: ctx.names.member_common_name(&ctx.config.namespace),
+            user: ctx.agents_user(),
             secret: ctx.names.root_password(),
             password: manages_root.then(|| read_password(&ctx.config.certificates.root_password())),
         };

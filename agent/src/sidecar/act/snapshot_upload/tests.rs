@@ -51,6 +51,8 @@ async fn open_for(folder: &Path, rollback: Option<&str>) -> (SnapshotUpload, Soc
         image: String::new(),
         options: vec![format!("{}=25000", QUOTA.flag)],
         client: Etcd::default(),
+        password_file: Some(folder.join("password")).filter(|file| file.exists()),
+        agents: "agents".into(),
         rollback: rollback.map(str::to_owned),
     };
     let upload = SnapshotUpload::open(free, Certificates::default(), file, etcd, uploaded.clone()).await;

@@ -25,7 +25,7 @@ async fn a_restored_etcd_demands_the_new_password_whether_or_not_the_snapshot_ha
             "saved at",
         )
         .await;
-        set_password(&file, new, &[]).unwrap();
+        set_password(&file, new, "agents", &[]).unwrap();
         let restored = LocalEtcd::builder(programs()).snapshot(&file, &["--skip-hash-check"]);
         etcd = restored.start().await.unwrap();
         expect(&etcd, "get key", "user name is empty").await;
