@@ -211,13 +211,32 @@ impl Certificates {
     /// # Errors
     /// A certificate cannot be read, or the client has no valid certificate.
     pub(crate) async fn accept(&self, stream: TcpStream) -> anyhow::Result<Box<dyn Connection>> {
+        Ok(self.accept_named(stream).await?.0)
+    }
+
+    /// Like [`Self::accept`], and also returns the common name of the client's certificate, which may be empty. It is `None` without TLS.
+    ///
+    /// # Errors
+    /// As for [`Self::accept`].
+    pub(crate) async fn accept_named(
+        &self,
+        stream: TcpStream,
+    ) -> anyhow::Result<(Box<dyn Connection>, Option<String>)> {
         if !self.are_used() {
-            return Ok(Box::new(stream));
+            return Ok((Box::new(stream), None));
         }
         let config = server_config(&self.folder(Certificate::Peer))?;
-        let acceptor = TlsAcceptor::from(Arc::new(config));
-        Ok(Box::new(acceptor.accept(stream).await?))
+        let stream = TlsAcceptor::from(Arc::new(config)).accept(stream).await?;
+        let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
+        let name = chain.first().and_then(common_name).unwrap_or_default();
+        Ok((Box::new(stream), Some(name)))
     }
+}
+
+fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
+    let certificate = x509_cert::Certificate::from_der(certificate).ok()?;
+    let name = certificate.tbs_certificate().subject().common_name().ok()??;
+    Some(name.value().into_owned())
 }
 
 #[cfg(test)]

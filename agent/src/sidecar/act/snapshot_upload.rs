@@ -2,8 +2,9 @@
 //! no credentials for the backup store.
 //!
 //! `GET` says whether a snapshot is expected, and `PUT` uploads it. The port is open only while the founder waits for a
-//! snapshot or for a listing of its store, or while a seat stages the snapshot for a rollback. It demands what etcd's client port demands:
-//! with TLS one of the cluster's certificates, and otherwise root's password, if there is one.
+//! snapshot or for a listing of its store, or while a seat stages the snapshot for a rollback. See [`admission`] for who may use it.
+
+mod admission;
 
 use std::io;
 use std::net::SocketAddr;
@@ -13,7 +14,6 @@ use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::{Bytes, Incoming};
-use hyper::header::AUTHORIZATION;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
@@ -23,11 +23,10 @@ use muster_api::protocol::names::SNAPSHOT_PORT;
 use muster_api::protocol::rollback::record as rollback;
 use muster_api::protocol::snapshot_source::{OWN_SNAPSHOTS_PATH, SOURCE_HEADER, SnapshotSource};
 use muster_api::values::flags::limits::QUOTA;
-use muster_api::values::password::{basic_authorization, read_password};
+use muster_api::values::password::read_password;
 use muster_bolt::BoltError;
 use muster_bolt::snapshot_hash::{SnapshotDamage, SnapshotHash};
 use muster_membership::{Action, Decision};
-use ring::digest::{SHA256, digest};
 use tokio::fs::File;
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 use tokio::net::{TcpListener, TcpStream};
@@ -83,28 +82,6 @@ pub(crate) struct TargetEtcd {
     rollback: Option<String>,
 }
 
-impl TargetEtcd {
-    /// Checks that the sender of a request could log in to this etcd as root.
-    fn admit(&self, request: &Request<Incoming>, has_certificate: bool) -> Result<(), UploadError> {
-        let (Some(session), false) = (self.client.session(), has_certificate) else {
-            return Ok(());
-        };
-        let password = session.wanted();
-        if !LENGTHS.contains(&password.len()) {
-            return Err(UploadError::UnusablePassword);
-        }
-        let given = request.headers().get(AUTHORIZATION).ok_or(UploadError::WrongPassword)?;
-        // The time that it takes to compare digests reveals nothing about the password.
-        let given = digest(&SHA256, given.as_bytes());
-        let wanted = digest(&SHA256, basic_authorization(&password).as_bytes());
-        if given.as_ref() == wanted.as_ref() {
-            Ok(())
-        } else {
-            Err(UploadError::WrongPassword)
-        }
-    }
-}
-
 /// The snapshot that is expected, and whom to notify.
 #[derive(Debug)]
 struct ExpectedSnapshot {
@@ -138,6 +115,8 @@ enum UploadError {
         "this port needs the root password, and the request has none or another than the agent's copy of the Secret"
     )]
     WrongPassword,
+    #[error("this port needs the agents' or root's certificate")]
+    WrongCertificate,
     #[error(transparent)]
     NoRoom(#[from] NoRoom),
     #[error("cannot write the snapshot to the volume: {0}")]
@@ -189,14 +168,14 @@ async fn listen(listener: TcpListener, certificates: Certificates, expected: Arc
 }
 
 async fn serve_upload(stream: TcpStream, certificates: Certificates, expected: Arc<ExpectedSnapshot>) {
-    let Ok(Ok(stream)) = timeout(BEGIN_TIMEOUT, certificates.accept(stream)).await else {
+    let Ok(Ok((stream, sender))) = timeout(BEGIN_TIMEOUT, certificates.accept_named(stream)).await else {
         return;
     };
-    let has_certificate = certificates.are_used();
     let service = service_fn(|request: Request<Incoming>| {
         let expected = expected.clone();
+        let admitted = expected.etcd.admit(sender.as_deref(), request.headers());
         async move {
-            let (status, text) = match expected.etcd.admit(&request, has_certificate) {
+            let (status, text) = match admitted {
                 Ok(()) => answer(request, &expected).await,
                 Err(error) => (code(&error), error.to_string()),
             };
@@ -249,7 +228,7 @@ fn code(error: &UploadError) -> StatusCode {
     match error {
         UploadError::Busy => StatusCode::CONFLICT,
         UploadError::UnusablePassword => StatusCode::SERVICE_UNAVAILABLE,
-        UploadError::WrongPassword => StatusCode::UNAUTHORIZED,
+        UploadError::WrongPassword | UploadError::WrongCertificate => StatusCode::UNAUTHORIZED,
         UploadError::Gone => StatusCode::REQUEST_TIMEOUT,
         UploadError::Damaged(_) | UploadError::TooNew(_) | UploadError::OverQuota(_) | UploadError::NoDatabase => {
             StatusCode::BAD_REQUEST
