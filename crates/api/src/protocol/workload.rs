@@ -66,6 +66,9 @@ pub const PEER_LISTENER: &str = "etcd.etcd.io/peer-listener";
 /// state. Without the annotation, agents leave authentication unchanged.
 pub const AUTH: &str = "etcd.etcd.io/auth";
 
+/// Annotation: `true` once the operator has seen the key that signs login tokens, which it then replaces if it is lost.
+pub const SIGNED_TOKENS: &str = "etcd.etcd.io/signed-tokens";
+
 /// Annotation: the minor version, such as `3.6`, to downgrade to from the next higher one. Agents first have etcd
 /// convert its data for that version.
 pub const DOWNGRADE: &str = "etcd.etcd.io/downgrade";
@@ -122,6 +125,7 @@ pub const ANNOTATIONS: &[&str] = &[
     CERTIFICATES,
     PEER_LISTENER,
     AUTH,
+    SIGNED_TOKENS,
     crate::protocol::declared_users::ANNOTATION,
     DOWNGRADE,
     BACKUP_ASKED,

@@ -82,7 +82,7 @@ impl Applied {
 }
 
 /// The namespace to write to, and the EtcdCluster that the objects belong to.
-#[derive(Clone)]
+#[derive(Clone, Copy)]
 pub(crate) struct Target<'a> {
     pub(crate) client: &'a Client,
     pub(crate) namespace: &'a str,

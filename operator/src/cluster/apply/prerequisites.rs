@@ -8,13 +8,14 @@
 use std::sync::Arc;
 
 use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
 use muster_api::Reason;
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::crd::tls::TrustScope;
+use muster_api::protocol::workload::SIGNED_TOKENS;
 
 use super::users::UserRound;
 use super::{Target, upgrade_backup};
-use crate::cluster::build::token_key;
 use crate::cluster::desired::certificates::{check_is_due, trusted_by_pods};
 use crate::cluster::desired::users::UserState;
 use crate::cluster::desired::{ExistingData, Prerequisites, ResolvedSpec};
@@ -81,7 +82,10 @@ pub(crate) async fn ensure(
     } else {
         Doubt::None
     };
-    let certificates = certificates(context, observed, published, existing, spec, doubt, is_shared).await?;
+    let is_due = secrets_are_due(observed, spec, doubt, now);
+    let checks = is_due || doubt == Doubt::ClientSecret;
+    let certificates = certificates(context, observed, published, existing, spec, checks, is_shared).await?;
+    let signs_tokens = signs_tokens(target, observed, existing, spec, is_due).await?;
     let password = if spec.auth == Some(true) && spec.awaits_auth(published) && !spec.paused {
         target.root_password(spec).await
     } else {
@@ -107,6 +111,7 @@ pub(crate) async fn ensure(
         results: Prerequisites {
             upgrade_backup,
             certificates,
+            signs_tokens,
             root_problem,
             client_problem,
             user_state,
@@ -124,29 +129,47 @@ fn domain<'a>(context: &'a Context, spec: &'a ValidSpec, published: &'a EtcdClus
     domain.unwrap_or("cluster.local")
 }
 
-/// Reconciles the TLS Secrets if a check is due or there is a `doubt`, and returns their state.
+/// Whether all TLS Secrets are to be checked now.
+fn secrets_are_due(observed: &ObservedCluster, spec: &ValidSpec, doubt: Doubt, now: Timestamp) -> bool {
+    // A pod that cannot mount its volumes may miss a Secret, and one that stays unready may have an unusable one.
+    let mut obstacles = observed.obstacles.values();
+    let cannot_mount = obstacles.any(|obstacle| obstacle.reason == Reason::FailedMount);
+    let is_suspect = doubt == Doubt::All || cannot_mount || requeue::has_long_been_unready(observed, spec.size, now);
+    (is_suspect && !spec.paused) || check_is_due(spec, observed.set.as_ref(), now)
+}
+
+/// Whether the members sign login tokens. Only a cluster without members gets a key unasked, because tokens can be guessed while some
+/// members sign them and others do not. The key is looked for if that `is_due`.
+async fn signs_tokens(
+    target: Target<'_>,
+    observed: &ObservedCluster,
+    existing: &ExistingData,
+    spec: &ValidSpec,
+    is_due: bool,
+) -> Result<bool, ReconcileError> {
+    let set = observed.set.as_ref();
+    let has_signed = set.is_some_and(|set| set.annotations().contains_key(SIGNED_TOKENS));
+    if !is_due || spec.tls.is_none() {
+        return Ok(has_signed);
+    }
+    let has_members = set.is_some() || !observed.pods.is_empty() || existing.is_migrating();
+    target.token_key(spec, has_signed || !has_members).await
+}
+
+/// Reconciles the TLS Secrets if it `checks` them, and returns their state.
 async fn certificates(
     context: &Context,
     observed: &ObservedCluster,
     published: &EtcdClusterStatus,
     existing: &ExistingData,
     spec: &ValidSpec,
-    doubt: Doubt,
+    checks: bool,
     is_shared: impl Fn(&str, &[String]) -> bool,
 ) -> Result<Option<CertificateState>, ReconcileError> {
     let (set, now) = (observed.set.as_ref(), Timestamp::now());
     let recorded = set.and_then(CertificateState::on);
-    // A pod that cannot mount its volumes may miss a Secret, and one that stays unready may have an unusable one.
-    let cannot_mount = observed
-        .obstacles
-        .values()
-        .any(|obstacle| obstacle.reason == Reason::FailedMount);
-    let suspect = !spec.paused
-        && (doubt == Doubt::All || cannot_mount || requeue::has_long_been_unready(observed, spec.size, now));
     let target = Target::new(&context.client, &observed.cluster);
-    let has_key = set.is_some_and(|set| token_key::is_mounted(set, &spec.names));
-    let is_due = suspect || check_is_due(spec, set, now);
-    let Some(tls) = spec.tls.as_ref().filter(|_| is_due || doubt == Doubt::ClientSecret) else {
+    let Some(tls) = spec.tls.as_ref().filter(|_| checks) else {
         return Ok(recorded);
     };
     takeover::check(observed, spec)?;
@@ -154,9 +177,6 @@ async fn certificates(
     let (mut state, anchors) = target
         .certificates(spec, tls, &trusted, domain(context, spec, published))
         .await?;
-    if has_key && is_due {
-        target.token_key(spec).await?;
-    }
     let expects_own = tls.maker != CertificateMaker::Operator && tls.trust != Some(TrustScope::Root);
     if expects_own && state.exposure.is_none() && is_shared(&state.trust, &anchors) {
         state.exposure = Some(Exposure::Shared);

@@ -15,7 +15,7 @@ use muster_api::protocol::names::CLAIM_TEMPLATE;
 use muster_api::protocol::workload::{
     AGENT_IMAGE, ANNOTATIONS, APPLIED_REPLICAS, APPLIED_SIZE, AUTH, BACKUP_ASKED, CERTIFICATES, DEFRAGMENTATION,
     DOWNGRADE, EARLY_COMPACTION, LEADER_CHANGE, PEER_LISTENER, POD_PLAN, PREDECESSORS, RETIRE, SHRINK,
-    SICK_MEMBER_POLICY, SLOW_DISK_POLICY, VERSION,
+    SICK_MEMBER_POLICY, SIGNED_TOKENS, SLOW_DISK_POLICY, VERSION,
 };
 
 use super::{metadata, pvc_metadata, selector};
@@ -107,6 +107,7 @@ fn annotations(cluster: &DesiredCluster, plan: &SizePlan, template: &Template) -
         (CERTIFICATES, cluster.certificates.as_ref().map(ToString::to_string)),
         (PEER_LISTENER, cluster.switch.listener.clone()),
         (AUTH, cluster.auth_wish.text().map(str::to_owned)),
+        (SIGNED_TOKENS, cluster.signs_tokens.then(|| true.to_string())),
         (declared_users::ANNOTATION, cluster.user_state.digest.clone()),
         (DOWNGRADE, cluster.versions.asked.map(|version| version.to_string())),
         (BACKUP_ASKED, backup_asked),

@@ -131,6 +131,11 @@ impl ExistingData {
         Ok(spec)
     }
 
+    /// Whether the cluster has external members, or is about to join some.
+    pub(crate) fn is_migrating(&self) -> bool {
+        self.migration.in_progress
+    }
+
     /// Whether the change to this version begins a minor upgrade that a backup has to precede.
     pub(crate) fn needs_backup(&self, wanted: Version) -> bool {
         self.version.is_minor_upgrade(wanted) && self.under_way.hold(Operation::UpgradeBackup).is_none()

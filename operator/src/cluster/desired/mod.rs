@@ -67,6 +67,8 @@ pub(crate) struct DesiredCluster {
     pub(crate) certificates: Option<CertificateState>,
     /// The digest of the CAs that new pods trust; `None` if they use no TLS.
     pub(crate) trust: Option<String>,
+    /// Whether the key that signs login tokens exists, or has existed.
+    pub(crate) signs_tokens: bool,
     /// What the agents are asked to do about authentication.
     pub(crate) auth_wish: AuthWish,
     /// Why there is no password for etcd's root user.
@@ -81,6 +83,7 @@ pub(crate) struct DesiredCluster {
 pub(crate) struct Prerequisites {
     pub(crate) upgrade_backup: UpgradeBackup,
     pub(crate) certificates: Option<CertificateState>,
+    pub(crate) signs_tokens: bool,
     /// Why there is no password for etcd's root user.
     pub(crate) root_problem: Option<String>,
     /// The message about a client certificate that is missing and is not issued again now.
@@ -152,6 +155,7 @@ impl DesiredCluster {
             upgrade_backup: prerequisites.upgrade_backup,
             certificates: certificates.filter(|_| spec.tls.is_some() || switch.pods.has_tls()),
             trust: trust.filter(|_| switch.pods.has_tls()),
+            signs_tokens: prerequisites.signs_tokens,
             auth_wish: auth::request(&spec, existing.reached, switch.pods, published),
             root_problem: prerequisites.root_problem,
             client_problem: prerequisites.client_problem,
@@ -184,6 +188,7 @@ impl DesiredCluster {
             certificates: None,
             // Nothing rotates the CA, so the pods need no digest of it.
             trust: spec.transport.has_tls().then(String::new),
+            signs_tokens: false,
             auth_wish: AuthWish::Nothing,
             root_problem: None,
             client_problem: None,

@@ -112,10 +112,6 @@ impl<'a> Writes<'a> {
             Some(size) => Some(self.target.adopt(self.cluster, size).await?),
             None => None,
         };
-        // A new pod template has the token key, and a member that started without it would not accept the others' tokens.
-        if self.plan.template.is_none() && self.desired.trust.is_some() && !self.desired.migrating {
-            self.target.token_key(&self.desired.spec).await?;
-        }
         let applied = self.target.apply(prepared).await?;
         // While the operator is the field manager of `spec.size`, the size counts as adopted: see `SizeInput::adopted`.
         self.target

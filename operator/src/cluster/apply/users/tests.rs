@@ -442,7 +442,7 @@ async fn an_existing_token_key_is_left_alone() {
     let spec = validate(&world.cluster, &world.cluster.spec).unwrap();
     let ensured = async || {
         let target = Target::new(&world.client, &world.cluster);
-        target.token_key(&spec).await.unwrap();
+        target.token_key(&spec, true).await.unwrap();
         world.data("db-etcd-token-key")["key"].clone()
     };
     assert_eq!(ensured().await, ensured().await);

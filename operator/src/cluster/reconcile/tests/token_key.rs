@@ -1,10 +1,6 @@
 //! The key for login tokens exists before the first pod.
 
-use k8s_openapi::api::apps::v1::StatefulSet;
-use muster_api::Names;
-
 use super::*;
-use crate::cluster::build::token_key::is_mounted;
 
 #[tokio::test]
 async fn a_cluster_with_tls_gets_its_token_key_before_its_stateful_set() {
@@ -17,7 +13,9 @@ async fn a_cluster_with_tls_gets_its_token_key_before_its_stateful_set() {
         let set = position("db", "StatefulSet").unwrap();
         let key = position("db-etcd-token-key", "Secret");
         assert_eq!(key.map(|key| key < set), expected.then_some(true), "{mode}");
-        let set: StatefulSet = serde_json::from_value(made[set].2.clone()).unwrap();
-        assert_eq!(is_mounted(&set, &Names::new("db")), expected, "{mode}");
+        let has_key = made[set].2["spec"]["template"]
+            .to_string()
+            .contains("db-etcd-token-key");
+        assert_eq!(has_key, expected, "{mode}");
     }
 }
