@@ -161,43 +161,6 @@ spec:
       etcd.etcd.io/cluster: etcd
   unhealthyPodEvictionPolicy: IfHealthyBudget
 ---
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  labels:
-    app.kubernetes.io/managed-by: muster
-    app.kubernetes.io/name: etcd
-    etcd.etcd.io/cluster: etcd
-  name: etcd-members
-spec:
-  ingress:
-  - from:
-    - podSelector:
-        matchLabels:
-          etcd.etcd.io/cluster: etcd
-  - ports:
-    - port: 2379
-      protocol: TCP
-  - ports:
-    - port: 2381
-      protocol: TCP
-    - port: 2382
-      protocol: TCP
-  - from:
-    - podSelector:
-        matchLabels:
-          etcd.etcd.io/backup-of: etcd
-    ports:
-    - port: 2379
-      protocol: TCP
-    - port: 2386
-      protocol: TCP
-  podSelector:
-    matchLabels:
-      etcd.etcd.io/cluster: etcd
-  policyTypes:
-  - Ingress
----
 apiVersion: v1
 kind: ConfigMap
 metadata:

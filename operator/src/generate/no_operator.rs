@@ -69,16 +69,17 @@ fn cluster(comment: &str, tls: Option<Tls>) -> anyhow::Result<String> {
         data: reached,
         ..birth_record::empty(&cluster)
     };
-    let objects = vec![
+    let mut documents = vec![
         yaml(&objects.account)?,
         yaml(&objects.role)?,
         yaml(&objects.binding)?,
         yaml(&objects.peers)?,
         yaml(&objects.clients)?,
         yaml(&objects.budget)?,
-        yaml(&objects.policy)?,
-        yaml(&record)?,
-        yaml(&set)?,
     ];
-    Ok(manifest(comment, objects))
+    if objects.creates_policy {
+        documents.push(yaml(&objects.policy)?);
+    }
+    documents.extend([yaml(&record)?, yaml(&set)?]);
+    Ok(manifest(comment, documents))
 }

@@ -36,8 +36,9 @@ pub struct Network {
     /// Whether the operator creates a NetworkPolicy for the pods. With Enabled, only
     /// the cluster's own pods can reach the peer and agent ports, and clientsFrom and
     /// metricsFrom control access for clients and metrics. Ports that your own
-    /// containers declare stay open. With Disabled, there is no NetworkPolicy. Default:
-    /// Enabled.
+    /// containers declare stay open. A cluster that demands neither TLS nor a password
+    /// gets one only if either field is set, but keeps one that it has. With Disabled,
+    /// there is no NetworkPolicy. Default: Enabled.
     #[serde(default)]
     pub policy: PolicyMode,
     /// Sources that may connect as etcd clients, in the format of a NetworkPolicy's

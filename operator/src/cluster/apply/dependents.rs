@@ -51,6 +51,7 @@ impl Target<'_> {
             self.checked(&objects.budget),
             self.checked_policy(objects.policy.as_ref()),
         )?;
+        let policy = policy.filter(|policy| objects.creates_policy || policy.resource_version().is_some());
         // All requests finish, so that the error is the same each time if several are refused.
         let (account, role, peers, clients, budget, policy) = futures::join!(
             self.server_side_apply(&account),

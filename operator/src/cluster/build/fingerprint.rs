@@ -86,8 +86,9 @@ impl DependentVersions {
             clients,
             budget,
             policy,
+            creates_policy,
         } = wanted;
-        let needed = Dependent::Policy as usize + usize::from(policy.is_some());
+        let needed = Dependent::Policy as usize + usize::from(policy.is_some() && *creates_policy);
         let mut versions = self.0[..=Dependent::Policy as usize].to_vec();
         versions[Dependent::Peers as usize] = self.0[Dependent::of_peers(wanted) as usize];
         if versions[..needed].contains(&None) {
@@ -141,7 +142,11 @@ mod tests {
     }
 
     fn wanted(name: &str) -> Dependents {
-        build::dependents(&desired(name, &EtcdClusterSpec::of_size(3)).unwrap())
+        let spec = EtcdClusterSpec {
+            tls: Some(Default::default()),
+            ..EtcdClusterSpec::of_size(3)
+        };
+        build::dependents(&desired(name, &spec).unwrap())
     }
 
     #[test]

@@ -43,6 +43,8 @@ pub(crate) struct Dependents {
     pub(crate) budget: PodDisruptionBudget,
     /// `None` if the spec disables it.
     pub(crate) policy: Option<NetworkPolicy>,
+    /// Whether the policy is created if it does not exist.
+    pub(crate) creates_policy: bool,
 }
 
 pub(crate) fn dependents(cluster: &DesiredCluster) -> Dependents {
@@ -54,6 +56,7 @@ pub(crate) fn dependents(cluster: &DesiredCluster) -> Dependents {
         clients: client_service::build(cluster),
         budget: disruption_budget::build(cluster),
         policy: network_policy::build(cluster),
+        creates_policy: network_policy::is_created(cluster),
     }
 }
 

@@ -28,6 +28,13 @@ const OWN: [u16; 8] = [
     SNAPSHOT_PORT,
 ];
 
+/// Whether a missing NetworkPolicy is created. Policies add up, so in a default-deny namespace one that names no sources would admit
+/// everybody to an open etcd. One that exists stays, because the members and clients may depend on it.
+pub(super) fn is_created(cluster: &DesiredCluster) -> bool {
+    let network = &cluster.spec.network;
+    !cluster.is_open || !network.clients_from.is_empty() || !network.metrics_from.is_empty()
+}
+
 /// Builds the NetworkPolicy unless the spec disables it. No policy blocks the kubelet from the pods on its node.
 pub(super) fn build(cluster: &DesiredCluster) -> Option<NetworkPolicy> {
     let network = &cluster.spec.network;
@@ -132,6 +139,23 @@ mod tests {
             json!([rule["from"], ports])
         };
         rules.into_iter().map(said).collect()
+    }
+
+    #[test]
+    fn an_open_cluster_gets_a_policy_only_if_the_spec_names_sources() {
+        let apps = json!([{ "namespaceSelector": {} }]);
+        for (spec, expected) in [
+            (json!({ "size": 1, "tls": { "mode": "Disabled" } }), false),
+            (json!({ "size": 1, "tls": { "plaintextClients": "Accepted" } }), false),
+            (
+                json!({ "size": 1, "tls": { "mode": "Disabled" }, "network": { "clientsFrom": apps } }),
+                true,
+            ),
+            (json!({ "size": 1, "tls": {} }), true),
+        ] {
+            let cluster = desired("db", &serde_json::from_value(spec.clone()).unwrap()).unwrap();
+            assert_eq!(dependents(&cluster).creates_policy, expected, "{spec}");
+        }
     }
 
     #[test]

@@ -1,10 +1,11 @@
 //! What the agents are asked to do about etcd's authentication.
 
 use muster_api::crd::status::EtcdClusterStatus;
-use muster_api::protocol::transport::Transport;
+use muster_api::protocol::transport::{PeerListener, Transport};
 use muster_api::protocol::workload::AuthWish;
 
-use super::tls::MemberTransport;
+use super::tls::{MemberTransport, TransportPlan};
+use crate::cluster::observe::ObservedCluster;
 use crate::cluster::spec::ValidSpec;
 
 /// The request that the StatefulSet carries. `pods` is the transport of the pods that are created now.
@@ -24,4 +25,19 @@ pub(super) fn request(
         None if published.auth.is_some() || loses_tls => AuthWish::Tell,
         None => AuthWish::Nothing,
     }
+}
+
+/// Whether a client without a certificate or a password may have access.
+pub(super) fn is_open(
+    spec: &ValidSpec,
+    switch: &TransportPlan,
+    observed: &ObservedCluster,
+    published: &EtcdClusterStatus,
+) -> bool {
+    // The members keep this listener until the last pod that accepts plain text is gone.
+    let is_switching = switch.listener == Some(PeerListener::Transit.to_string());
+    let demands_tls = switch.pods == Transport::Tls && !is_switching;
+    let is_enabled = published.auth.as_ref().is_some_and(|auth| auth.enabled);
+    let demands_password = spec.auth == Some(true) && (is_enabled || observed.set.is_none());
+    !demands_tls && !demands_password
 }

@@ -67,6 +67,8 @@ pub(crate) struct DesiredCluster {
     pub(crate) certificates: Option<CertificateState>,
     /// The digest of the CAs that new pods trust; `None` if they use no TLS.
     pub(crate) trust: Option<String>,
+    /// Whether a client without a certificate or a password may have access.
+    pub(crate) is_open: bool,
     /// Whether the key that signs login tokens exists, or has existed.
     pub(crate) signs_tokens: bool,
     /// What the agents are asked to do about authentication.
@@ -155,6 +157,7 @@ impl DesiredCluster {
             upgrade_backup: prerequisites.upgrade_backup,
             certificates: certificates.filter(|_| spec.tls.is_some() || switch.pods.has_tls()),
             trust: trust.filter(|_| switch.pods.has_tls()),
+            is_open: auth::is_open(&spec, &switch, observed, published),
             signs_tokens: prerequisites.signs_tokens,
             auth_wish: auth::request(&spec, existing.reached, switch.pods, published),
             root_problem: prerequisites.root_problem,
@@ -188,6 +191,7 @@ impl DesiredCluster {
             certificates: None,
             // Nothing rotates the CA, so the pods need no digest of it.
             trust: spec.transport.has_tls().then(String::new),
+            is_open: spec.transport != Transport::Tls,
             signs_tokens: false,
             auth_wish: AuthWish::Nothing,
             root_problem: None,
