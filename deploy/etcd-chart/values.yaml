@@ -282,6 +282,12 @@ startFromSnapshot:
 networkPolicy:
   # Creates a NetworkPolicy that admits only the members to the peer ports.
   enabled: true
+  # Whom it admits as clients: everybody, or with false only pods with the label NAME-client=true and those of the next two values. Empty means everybody, but no policy for a new etcd without TLS and without a password.
+  allowExternal: ""
+  # Labels of the namespaces whose pods it admits, if allowExternal is false.
+  ingressNSMatchLabels: {}
+  # Labels that those pods must also have.
+  ingressNSPodMatchLabels: {}
 
 tls:
   # Disabled, CertManager or Secrets. TLS is mutual, and cannot be turned on or off later.

@@ -41,6 +41,14 @@ fn check(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
     found
         .check_settings(names, change)
         .map_err(|cause| Impossible.because(cause))?;
+    if found.loses_policy {
+        return Err(Impossible.because(format!(
+            "NetworkPolicy {} would be deleted, which cuts the members and clients off if traffic is denied by default. It admits \
+             every pod to an etcd without TLS or a password. To keep it, set networkPolicy.allowExternal=true. To admit only \
+             chosen clients, set that to false, and to have no policy, set networkPolicy.enabled=false",
+            names.network_policy()
+        )));
+    }
     found.check_storage(names, change)?;
     found.check_version(change)?;
     let replicas = found.replicas();

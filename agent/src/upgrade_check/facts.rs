@@ -39,6 +39,9 @@ pub(super) struct Change {
     /// The new pods have root's password.
     #[arg(long)]
     pub(super) password: bool,
+    /// The release has no NetworkPolicy, although its values do not turn that off.
+    #[arg(long, env = "MUSTER_DROPS_POLICY")]
+    pub(super) drops_policy: bool,
     /// The new etcd version.
     #[arg(long)]
     pub(super) etcd_version: Version,
@@ -62,6 +65,8 @@ pub(super) struct Found {
     /// The specs of the PVCs that have a volume.
     pub(super) bound_pvcs: BTreeMap<u32, PvcSpec>,
     pub(super) lockout: Option<Lockout>,
+    /// Whether the release would delete a NetworkPolicy that admits all clients.
+    pub(super) loses_policy: bool,
     /// Whether a rollout deletes all outdated pods that are not ready at once, as it does from Kubernetes 1.37 on.
     pub(super) replaces_unready: bool,
 }
@@ -249,7 +254,10 @@ impl Found {
             None => "does not exist",
             Some((facts, _)) if facts.terminating => "is terminating",
             Some((facts, _)) if !facts.scheduled => "has no node",
-            Some((facts, None)) if facts.ready => "has an agent that does not respond on port 2382",
+            Some((facts, None)) if facts.ready => {
+                "has an agent that does not respond on port 2382 (a NetworkPolicy must admit the check's pod there: see \
+                 docs/guides/network-policy.md)"
+            }
             Some((_, None)) => "is not ready",
             Some((_, Some(report))) => &format!("is not a ready voter ({})", report.why),
         };

@@ -73,7 +73,12 @@ impl UpgradeCheck {
         } else {
             found
         };
-        Ok(Found { lockout, ..found })
+        let loses_policy = self.change.drops_policy && read::has_open_policy(client, names).await?;
+        Ok(Found {
+            lockout,
+            loses_policy,
+            ..found
+        })
     }
 
     /// Checks the cluster until it can take the change, and prints the result.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{ApiResource, DynamicObject};
@@ -17,7 +18,7 @@ use muster_api::crd::cluster::is_etcd_cluster;
 use muster_api::crd::sizes::MAX_SIZE;
 use muster_api::gate::{PodFacts, PvcFacts};
 use muster_api::protocol::birth::BirthRecord;
-use muster_api::protocol::names::{AGENT_PORT, CLAIM_TEMPLATE, CLUSTER_LABEL, PASSWORD_VOLUME};
+use muster_api::protocol::names::{AGENT_PORT, CLAIM_TEMPLATE, CLIENT_PORT, CLUSTER_LABEL, PASSWORD_VOLUME};
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::protocol::workload::{CHART_CA, CHART_STORAGE, CHART_TEMPLATE};
 use muster_api::values::version::Version;
@@ -68,6 +69,19 @@ pub(super) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Fo
         }
     }
     Ok(found)
+}
+
+/// Whether the cluster's own NetworkPolicy exists, and admits all clients.
+///
+/// # Errors
+/// The request failed.
+pub(super) async fn has_open_policy(client: &Client, names: &Names) -> kube::Result<bool> {
+    let policy = get::<NetworkPolicy>(client, &names.network_policy()).await?;
+    let Some(policy) = policy.filter(|policy| policy.labels().get(CLUSTER_LABEL) == Some(&names.to_string())) else {
+        return Ok(false);
+    };
+    let mut rules = policy.data["spec"]["ingress"].as_array().into_iter().flatten();
+    Ok(rules.any(|rule| rule["from"].is_null() && rule["ports"][0]["port"] == CLIENT_PORT))
 }
 
 /// Whether the feature gate `MaxUnavailableStatefulSet` is on by default. Some providers append a `+` to the minor version.

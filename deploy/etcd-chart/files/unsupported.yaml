@@ -88,13 +88,10 @@ refused:
     instead: Use commonLabels or commonAnnotations.
   - values: [serviceAccount.name]
     instead: The ServiceAccount is NAME-agent.
-  - values: [networkPolicy.allowExternal, networkPolicy.allowExternalEgress]
+  - values: [networkPolicy.allowExternalEgress]
     only: true
     when: networkPolicy.enabled
-    instead: &policy The chart's NetworkPolicy admits every client. To restrict that, set VALUES.networkPolicy.enabled to false and write your own.
-  - values: [networkPolicy.ingressNSMatchLabels, networkPolicy.ingressNSPodMatchLabels]
-    when: networkPolicy.enabled
-    instead: *policy
+    instead: The chart's NetworkPolicy does not restrict egress. For that, create a further one (docs/guides/network-policy.md).
   - values: [networkPolicy.extraIngress, networkPolicy.extraEgress]
     when: networkPolicy.enabled
     instead: Create a further NetworkPolicy that selects the label etcd.etcd.io/cluster.

@@ -3,7 +3,7 @@ The templates in this file find the values that would not get what they ask for.
 WARNING. VALUES. stands for the prefix of this chart's values in a parent.
 */}}
 {{- define "muster-etcd.findings" -}}
-{{- range list "unsupported" "cluster" "images" "flags" "pods" "network" "leftovers" "tls" "password" "backup" }}
+{{- range list "unsupported" "cluster" "images" "flags" "pods" "network" "policy" "leftovers" "tls" "password" "backup" }}
 {{ include (print "muster-etcd.findings." .) $ | replace "VALUES." (include "muster-etcd.prefix" $) }}
 {{- end }}
 {{- end }}

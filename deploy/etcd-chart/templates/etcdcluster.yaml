@@ -68,6 +68,9 @@ spec:
   {{- end }}
   network:
     policy: {{ ternary "Enabled" "Disabled" .Values.networkPolicy.enabled }}
+    {{- if eq (include "muster-etcd.admitted" .) "chosen" }}
+    clientsFrom: {{ include "muster-etcd.clientsFrom" . }}
+    {{- end }}
   tls:
     mode: {{ .Values.tls.mode }}
     {{- if ne .Values.tls.mode "Disabled" }}

@@ -8,6 +8,8 @@
 {{- with .Values.service.annotations }}{{ $_ := set $clients.metadata "annotations" . }}{{ end }}
 {{- include "muster-etcd.document" (list . $clients) }}
 {{- include "muster-etcd.document" (list . $objects.peers) }}
-{{- if .Values.networkPolicy.enabled }}
+{{- $admitted := include "muster-etcd.admitted" . }}
+{{- if eq $admitted "chosen" }}{{ include "muster-etcd.restrictPolicy" (list . $objects.policy) }}{{ end }}
+{{- if ne $admitted "none" }}
 {{- include "muster-etcd.document" (list . $objects.policy) }}
 {{- end }}

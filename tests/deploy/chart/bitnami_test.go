@@ -92,6 +92,7 @@ func TestEveryKeyOfBitnamiIsAccountedFor(t *testing.T) {
 	on := tree{
 		"metrics.enabled": true, "metrics.podMonitor.enabled": true, "volumePermissions.enabled": true, "service.type": "LoadBalancer",
 		"networkPolicy.enabled": true, "containerSecurityContext.enabled": true, "containerSecurityContext.runAsUser": 1001,
+		"networkPolicy.allowExternal": false, "networkPolicy.ingressNSMatchLabels": tree{"own": "label"},
 		"auth.token.enabled": true, "preUpgradeJob.enabled": true,
 		"auth.rbac.create": true, "auth.rbac.existingSecret": "own", "startFromSnapshot.enabled": true,
 		"disasterRecovery.enabled": true, "disasterRecovery.pvc.existingClaim": "own",
@@ -110,7 +111,7 @@ func TestEveryKeyOfBitnamiIsAccountedFor(t *testing.T) {
 	// These only decide whether the other values of their group are refused or warned of.
 	switches := []string{"auth.token.enabled", "defrag.enabled", "persistentVolumeClaimRetentionPolicy.enabled"}
 	// Other tests show that each of these is refused without its counterpart.
-	switches = append(switches, "auth.rbac.create", "auth.rbac.allowNoneAuthentication")
+	switches = append(switches, "auth.rbac.create", "auth.rbac.allowNoneAuthentication", "networkPolicy.allowExternal")
 
 	before := parseObjects(t, accepted(t, nested(on)))
 	for key, value := range keys {

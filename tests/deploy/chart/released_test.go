@@ -73,7 +73,7 @@ var keptFields = map[string][]string{
 	"StatefulSet": {"spec.selector", "spec.serviceName", "spec.podManagementPolicy", "spec.volumeClaimTemplates", "spec.replicas"},
 	"Service":     {"spec.type", "spec.clusterIP", "spec.selector", "spec.ports"},
 	"ConfigMap":   {"data.createdBy", "data.adopts", "data.restore"},
-	"Secret":      {"type", "data"},
+	"Secret":      {"type", "data.etcd-root-password", "data.etcd-root-password-previous"},
 	"CronJob":     {"spec.schedule", "spec.jobTemplate.spec.template.spec.volumes"},
 	"RoleBinding": {"roleRef"},
 	"Certificate": {"spec.secretName", "spec.issuerRef", "spec.commonName", "spec.privateKey"},
@@ -83,7 +83,8 @@ var keptFields = map[string][]string{
 func TestReleasedValuesOfTheEtcdChartUpgradeTheirObjects(t *testing.T) {
 	for _, values := range released(t, "etcd-chart/*.yaml") {
 		arguments := []string{"template", "db", etcdChart, "--namespace", "prod", "--kube-version", older, "--no-hooks", "--values", values}
-		output, err := helm(t, arguments...)
+		// The changelog's step for tools with which the chart cannot look its policy up.
+		output, err := helm(t, append(arguments, "--set", "networkPolicy.allowExternal=true")...)
 		if err != nil {
 			t.Fatalf("%s: %s", values, output)
 		}
