@@ -118,10 +118,10 @@ spec:
                 properties:
                   enabled:
                     description: |-
-                      Enables etcd authentication. A client's user name is the common name of its
-                      certificate. The certificate in the Secret NAME-client-tls authenticates as
-                      root, which has full access, and the root password is in the Secret
-                      NAME-etcd-root. Declare other users in spec.users.
+                      Enables etcd authentication. The root password is in the Secret NAME-etcd-root.
+                      With mutual TLS, a client without a password runs as the common name of its
+                      certificate, which is root for the Secret NAME-client-tls. Declare other users in
+                      spec.users. Without mutual TLS, a change replaces the pods.
                     type: boolean
                   rootPasswordFrom:
                     description: |-
@@ -152,8 +152,9 @@ spec:
               bootstrap:
                 description: |-
                   Source of a new cluster's initial data. Immutable, except for join.retire and
-                  restore.job. You can remove it once status.bootstrapped is true. Default: the
-                  cluster starts empty, unless it finds its own backups.
+                  restore.job. You can add restore while the cluster waits beside its own backups,
+                  and remove the field once status.bootstrapped is true. Default: the cluster
+                  starts empty, unless it finds its own backups.
                 nullable: true
                 properties:
                   join:
@@ -1665,8 +1666,9 @@ spec:
                       Whether the operator creates a NetworkPolicy for the pods. With Enabled, only
                       the cluster's own pods can reach the peer and agent ports, and clientsFrom and
                       metricsFrom control access for clients and metrics. Ports that your own
-                      containers declare stay open. With Disabled, there is no NetworkPolicy. Default:
-                      Enabled.
+                      containers declare stay open. A cluster that demands neither TLS nor a password
+                      gets one only if either field is set, but keeps one that it has. With Disabled,
+                      there is no NetworkPolicy. Default: Enabled.
                     enum:
                     - Enabled
                     - Disabled
@@ -4543,8 +4545,10 @@ spec:
                         maxItems: 32
                         type: array
                         x-kubernetes-validations:
-                        - message: "the volume names data, run, muster-tls, token are reserved: use other names in spec.podTemplate.spec.volumes"
-                          rule: self.all(volume, !(volume.name in ["data", "run", "muster-tls", "token"]))
+                        - message: "the volume names data, run, muster-tls, muster-password, token are reserved: use other names in spec.podTemplate.spec.volumes"
+                          rule: >-
+                            self.all(volume, !(volume.name in ["data", "run", "muster-tls",
+                            "muster-password", "token"]))
                     type: object
                   spread:
                     description: |-
@@ -5387,6 +5391,16 @@ spec:
                         (m) or seconds (s), for example 90d, 2160h or 1h30m
                       rule: >-
                         self.matches('^(([0-9]+[.]?[0-9]*|[.][0-9]+)d|([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))*$')
+                  clientCertificates:
+                    description: |-
+                      Whether etcd's clients need a certificate. With Ignored, they need only the CA
+                      and a password, and a certificate identifies nobody, so spec.auth.enabled must be
+                      true. Members and agents still use mutual TLS between themselves. A change
+                      replaces the pods. Default: Required.
+                    enum:
+                    - Required
+                    - Ignored
+                    type: string
                   dnsNames:
                     description: |-
                       Additional DNS names for the server certificate, for example the name of a load
@@ -5705,8 +5719,8 @@ spec:
             x-kubernetes-validations:
             - message: "switching TLS in one step would disconnect clients: set spec.tls.plaintextClients to Accepted first, migrate all clients, then change spec.tls again"
               rule: "!((has(oldSelf.tls) && oldSelf.tls.mode == 'Disabled') && (has(self.tls) && self.tls.mode != 'Disabled' && (!has(self.tls.plaintextClients) || self.tls.plaintextClients != 'Accepted'))) && !((has(self.tls) && self.tls.mode == 'Disabled') && (has(oldSelf.tls) && oldSelf.tls.mode != 'Disabled' && (!has(oldSelf.tls.plaintextClients) || oldSelf.tls.plaintextClients != 'Accepted')))"
-            - message: "spec.auth requires TLS for all clients: enable TLS in spec.tls.mode and remove spec.tls.plaintextClients, or set spec.auth.enabled to false"
-              rule: "!(has(self.auth) && self.auth.enabled && has(self.tls) && (self.tls.mode == 'Disabled' || (has(self.tls.plaintextClients) && self.tls.plaintextClients == 'Accepted')))"
+            - message: "spec.tls.clientCertificates: Ignored requires authentication: set spec.auth.enabled to true, or remove clientCertificates"
+              rule: "!(has(self.tls) && self.tls.mode != 'Disabled' && has(self.tls.clientCertificates) && self.tls.clientCertificates == 'Ignored') || (has(self.auth) && self.auth.enabled)"
             - message: "set spec.image or spec.repository, not both: spec.image is a full image reference"
               rule: "!(has(self.image) && has(self.repository))"
             - message: spec.bootstrap must set at most one of restore, join and volumes
@@ -5717,6 +5731,8 @@ spec:
               rule: "!has(self.users) || (has(self.auth) && self.auth.enabled) || self.users.all(user, !has(user.permissions) || size(user.permissions) == 0)"
             - message: "spec.users requires TLS: change spec.tls.mode, or remove the users"
               rule: "!has(self.users) || size(self.users) == 0 || !has(self.tls) || self.tls.mode != 'Disabled'"
+            - message: "with spec.tls.clientCertificates: Ignored, a certificate identifies nobody: set authentication to Password for each of spec.users"
+              rule: "!has(self.users) || !(has(self.tls) && self.tls.mode != 'Disabled' && has(self.tls.clientCertificates) && self.tls.clientCertificates == 'Ignored') || self.users.all(user, has(user.passwordFrom) || (has(user.authentication) && user.authentication == 'Password'))"
             - message: "set spec.storage.quota or --quota-backend-bytes in spec.etcdOptions, not both: remove the flag"
               rule: "!(has(self.storage) && has(self.storage.quota) && has(self.etcdOptions) && self.etcdOptions.exists(option, option.startsWith('--quota-backend-bytes')))"
           status:

@@ -290,8 +290,10 @@ networkPolicy:
   ingressNSPodMatchLabels: {}
 
 tls:
-  # Disabled, CertManager or Secrets. TLS is mutual, and cannot be turned on or off later.
+  # Disabled, CertManager or Secrets. Only the operator can turn TLS on or off later.
   mode: Disabled
+  # Required, or Ignored for clients that have only the CA and a password. Members still use mutual TLS between themselves.
+  clientCertificates: Required
   # The issuer in mode CertManager: name, and optionally kind and group. Empty means a CA of the cluster alone.
   issuerRef: {}
   # The Secrets in mode Secrets: server, peer and agent.

@@ -13,7 +13,7 @@ use hyper_util::rt::TokioIo;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use muster_api::Names;
 use muster_api::protocol::names::{
-    AGENT_PORT, CLIENT_PORT, Certificate as Kind, METRICS_PORT, PASSWORD_VOLUME, TLS_VOLUME,
+    AGENT_PORT, CLIENT_PORT, Certificate as Kind, METRICS_PORT, PASSWORD_VARIABLE, PASSWORD_VOLUME, TLS_VOLUME,
 };
 use muster_api::protocol::status_report::StatusReport;
 use muster_api::values::password::password_in;
@@ -125,7 +125,7 @@ pub(crate) async fn get(
 }
 
 /// Connects an etcd client to the member in a pod. It uses the agents' certificate, which is authorized for every
-/// request even if authentication is enabled. In plain text, it logs in with the etcd chart's root password, if any.
+/// request even if authentication is enabled. Where etcd takes no certificate, it logs in with the pod's root password, if any.
 ///
 /// # Errors
 /// The certificates cannot be read, or etcd cannot be reached.
@@ -190,7 +190,13 @@ async fn certificate_files(kubernetes: &ApiAccess, names: &Names, pod: &Pod) -> 
 }
 
 async fn login(kubernetes: &ApiAccess, pod: &Pod) -> Result<Option<ConnectOptions>> {
-    let Some((secret, key)) = source(pod, PASSWORD_VOLUME, "password").filter(|_| !has_tls(pod)) else {
+    // etcd's container has the password only if etcdctl needs it.
+    let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
+    let mut variables = containers.flat_map(|container| container.env.iter().flatten());
+    if !variables.any(|variable| variable.name == PASSWORD_VARIABLE) {
+        return Ok(None);
+    }
+    let Some((secret, key)) = source(pod, PASSWORD_VOLUME, "password") else {
         return Ok(None);
     };
     let [password] = entries(kubernetes, "the root password", secret, [key]).await?;

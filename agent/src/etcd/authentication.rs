@@ -91,6 +91,8 @@ impl Etcd {
         let enable = |mut client: Client| async move {
             exists(client.role_add(ROOT).await)?;
             exists(client.user_add(ROOT, password, None).await)?;
+            // Root may still exist from when authentication was last enabled.
+            client.user_change_password(ROOT, password).await?;
             exists(client.user_grant_role(ROOT, ROOT).await)?;
             // This must come first, or the agents would lock themselves out.
             add_agent_user(client.clone(), user).await?;
@@ -198,7 +200,10 @@ mod tests {
         let asked = etcd.asked();
         let steps: Vec<&str> = asked.iter().map(|path| last_word(path)).collect();
         let (add, grant) = ("UserAdd", "UserGrantRole");
-        assert_eq!(steps, ["RoleAdd", add, grant, add, grant, "AuthEnable"]);
+        assert_eq!(
+            steps,
+            ["RoleAdd", add, "UserChangePassword", grant, add, grant, "AuthEnable"]
+        );
     }
 
     #[tokio::test]

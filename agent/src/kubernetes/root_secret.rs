@@ -1,4 +1,4 @@
-//! Reads the etcd chart's root password from the API server. The mounted copy can be 2 min behind.
+//! Reads the root password from the API server. The mounted copy can be 2 min behind.
 
 use muster_api::values::password::password_in;
 

@@ -32,6 +32,12 @@ pub(crate) struct Certificates {
     /// Also accept plaintext connections, while TLS is being enabled or disabled.
     #[arg(long = "tls-optional", env = "MUSTER_TLS_OPTIONAL")]
     optional: bool,
+    /// etcd asks its clients for no certificate, provided that its data demands a password.
+    #[arg(
+        long = "tls-ignore-client-certificates",
+        env = "MUSTER_TLS_IGNORE_CLIENT_CERTIFICATES"
+    )]
+    ignores_clients: bool,
     /// Digest of the CA certificates that etcd must trust.
     #[arg(long = "tls-trust", env = "MUSTER_TLS_TRUST")]
     trust: Option<String>,
@@ -57,6 +63,7 @@ impl Certificates {
             name: Some(name.to_owned()),
             dir: dir.into(),
             optional: false,
+            ignores_clients: false,
             trust: None,
         }
     }
@@ -65,6 +72,15 @@ impl Certificates {
     #[cfg(test)]
     pub(crate) fn optional(self) -> Self {
         Self { optional: true, ..self }
+    }
+
+    /// Lets clients go without a certificate.
+    #[cfg(test)]
+    pub(crate) fn ignoring_clients(self) -> Self {
+        Self {
+            ignores_clients: true,
+            ..self
+        }
     }
 
     /// Expects this CA bundle.
@@ -77,6 +93,11 @@ impl Certificates {
     /// True if the cluster uses TLS.
     pub(crate) fn are_used(&self) -> bool {
         self.name.is_some()
+    }
+
+    /// Whether etcd's clients are to need only the CA and a password.
+    pub(crate) fn ignores_clients(&self) -> bool {
+        self.are_used() && self.ignores_clients
     }
 
     /// Whether this pod accepts plaintext, TLS or both.

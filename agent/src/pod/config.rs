@@ -53,7 +53,7 @@ pub(crate) struct Config {
     /// URL of an API server that needs no credentials, for tests. Defaults to the in-cluster configuration.
     #[arg(long, env = "MUSTER_API_SERVER")]
     pub(crate) api_server: Option<hyper::Uri>,
-    /// File with root's password, in a pod of the etcd chart.
+    /// File with root's password, with which the agent logs in wherever etcd does not take its certificate.
     #[arg(long, env = crate::pod::root_password::VARIABLE)]
     pub(crate) password_file: Option<std::path::PathBuf>,
     /// The cluster's certificates.

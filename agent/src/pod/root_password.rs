@@ -3,10 +3,9 @@
 use std::ops::RangeInclusive;
 use std::path::Path;
 
+pub(crate) use muster_api::protocol::names::PASSWORD_VARIABLE as VARIABLE;
 use muster_api::values::password::read_password;
 
-/// The variable with the path of the password's file.
-pub(crate) const VARIABLE: &str = "MUSTER_PASSWORD_FILE";
 /// The lengths that etcd can hash with bcrypt.
 pub(crate) const LENGTHS: RangeInclusive<usize> = 1..=72;
 /// etcdctl allows a login 2 s by default, which bcrypt exceeds in a pod with little CPU.

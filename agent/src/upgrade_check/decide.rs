@@ -69,14 +69,7 @@ fn check(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
         };
         return Err(Risky.because(format!("replicaCount 0 {cost}")));
     }
-    // An agent that cannot start may lack the password's Secret.
-    let needs_password = |pod: &FoundPod| pod.has_password && (pod.facts.ready || (!serves && !pod.awaits_agent()));
-    if !change.password && found.pods.values().any(needs_password) {
-        return Err(Risky.because(
-            "authentication would stay enabled, and the agents would have no password: keep auth.rbac.create, or run \
-             `etcdctl --user root:PASSWORD auth disable` after the upgrade",
-        ));
-    }
+    check_login(found, change, serves)?;
     if found.set.as_ref().is_some_and(|set| set.has_own_ca != change.own_ca) {
         return Err(Risky.because(
             "the certificates would come from another CA, which locks all clients out: keep tls.mode and tls.issuerRef, or hand the \
@@ -100,6 +93,25 @@ fn check(names: &Names, found: &Found, change: &Change) -> Result<(), Refusal> {
     } else {
         found.check_rollout(names, change)
     }
+}
+
+/// Checks that the agents can log in to etcd during and after the rollout.
+fn check_login(found: &Found, change: &Change, serves: bool) -> Result<(), Refusal> {
+    // An agent that cannot start may lack the password's Secret.
+    let needs_password = |pod: &FoundPod| pod.has_password && (pod.facts.ready || (!serves && !pod.awaits_agent()));
+    if !change.password && found.pods.values().any(needs_password) {
+        return Err(Risky.because(
+            "authentication would stay enabled, and the agents would have no password: keep auth.rbac.create, or run \
+             `etcdctl --user root:PASSWORD auth disable` after the upgrade",
+        ));
+    }
+    if change.password_only && found.serving().any(|pod| !pod.has_password) {
+        return Err(Risky.because(
+            "the present agents have no password, and the new members would not take their certificates: set the password in an \
+             upgrade of its own, and tls.clientCertificates in the next",
+        ));
+    }
+    Ok(())
 }
 
 /// The pods to delete for a change that [`decide`] has allowed. `None` if Kubernetes can roll it out, or if deleting

@@ -36,6 +36,9 @@ pub(super) struct Change {
     /// Their certificates come from the chart's own CA.
     #[arg(long, env = "MUSTER_OWN_CA")]
     pub(super) own_ca: bool,
+    /// The new pods ask clients for no certificate.
+    #[arg(long, env = "MUSTER_PASSWORD_ONLY")]
+    pub(super) password_only: bool,
     /// The new pods have root's password.
     #[arg(long)]
     pub(super) password: bool,

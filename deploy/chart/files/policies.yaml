@@ -309,8 +309,7 @@ spec:
       has(it.resourceNames) && it.resourceNames.size() > 0 && it.resourceNames.all(name, name in
       [object.metadata.labels['etcd.etcd.io/cluster']])) || (it.apiGroups == [''] &&
       it.resources == ['secrets'] && it.verbs.all(verb, verb in ['get']) &&
-      has(it.resourceNames) && it.resourceNames.size() > 0 && it.resourceNames.all(name, name in
-      [object.metadata.labels['etcd.etcd.io/cluster'] + '-etcd-users']))))
+      has(it.resourceNames) && it.resourceNames.size() == 1)))
     message: >-
       the operator may write only agent Roles, named <cluster>-agent, with the
       permissions that agents need

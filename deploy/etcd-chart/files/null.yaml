@@ -34,6 +34,7 @@ service: {}
 service.type: ClusterIP
 startFromSnapshot: {}
 tls: {}
+tls.clientCertificates: Required
 tls.mode: Disabled
 upgradeCheck: {}
 upgradeCheck.override: false

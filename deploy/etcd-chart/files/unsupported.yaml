@@ -1,12 +1,12 @@
 # Values of Bitnami's chart that ask for something that this chart does not do. A value passes if it is empty, false, or equal to
 # `only`. An entry applies only while the value under `when` is set, and the one under `unless` is not. VALUES. is the prefix in a parent.
-# A refusal advises turning the value off, unless that would admit more clients: then `set` has the settings, as a template.
+# A refusal advises turning the value off, unless that would admit more clients: then `set` has the settings. It and a refusal's `instead` are templates.
 
 refused:
   - values: [auth.client.secureTransport, auth.client.enableAuthentication, auth.peer.secureTransport, auth.peer.enableAuthentication,
       auth.tls.enabled]
     unless: tls.mode
-    instead: It is accepted together with VALUES.tls.mode, which demands certificates from clients and peers.
+    instead: It is accepted together with VALUES.tls.mode, which demands certificates from clients and peers.{{ include "muster-etcd.offerPasswordOnly" . }}
     set: &tls '{{ include "muster-etcd.tlsSettings" . }}'
   - values: [auth.client.existingSecret, auth.peer.existingSecret]
     unless: tls.mode

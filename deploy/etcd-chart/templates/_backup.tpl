@@ -23,7 +23,8 @@ With lists, the pod starts without the store's Secret, so that it can report tha
 {{- if ne $root.Values.tls.mode "Disabled" }}
 {{- $_ := set $secrets "certificates" (include "muster-etcd.secretName" (list $root "agent")) }}
 {{- $arguments = concat $arguments (list "--certificates=/etc/muster/certificates" (printf "--server-name=%s.$(POD_NAMESPACE).svc" $name)) }}
-{{- else }}
+{{- end }}
+{{- if not (include "muster-etcd.isMutual" $root) }}
 {{- with include "muster-etcd.password" $root | fromJson }}
 {{- $_ := set $secrets "root" .name }}
 {{- $file := print "/etc/muster/root/" .key }}

@@ -22,7 +22,7 @@ Applies files/unsupported.yaml. It prints no value, because some are passwords.
 {{- $text := include "muster-etcd.valueAt" (list $ $path) }}
 {{- if has $text (ternary $off (list "" $only) (empty $only)) }}
 {{- else if eq $outcome "refused" }}
-REFUSED: VALUES.{{ $path }} is not supported{{ with $only }}, except as {{ . }}{{ end }}. {{ $entry.instead }} To continue, set {{ tpl ($entry.set | default "") $ | default (printf "VALUES.%s=%s" $path ($only | default (ternary "false" "null" (eq $text "true")))) }}
+REFUSED: VALUES.{{ $path }} is not supported{{ with $only }}, except as {{ . }}{{ end }}. {{ tpl $entry.instead $ }} To continue, set {{ tpl ($entry.set | default "") $ | default (printf "VALUES.%s=%s" $path ($only | default (ternary "false" "null" (eq $text "true")))) }}
 {{- else }}
 WARNING: VALUES.{{ $path }} is ignored. {{ $entry.instead }}
 {{- end }}

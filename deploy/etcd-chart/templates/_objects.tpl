@@ -88,8 +88,11 @@ The pod template, as JSON.
 {{- $_ := set $pod "securityContext" (include "muster-etcd.securityContext" . | fromJson) }}
 {{- include "muster-etcd.addPlacement" (list $pod $settings) }}
 {{- include "muster-etcd.addVolumes" (list . $pod) }}
-{{- /* With TLS, etcdctl has a certificate, which also works without a quorum. */}}
-{{- include "muster-etcd.addPassword" (list . $pod (ternary (list $agent $etcd) (list $agent) (eq .Values.tls.mode "Disabled"))) }}
+{{- if eq .Values.tls.clientCertificates "Ignored" }}
+{{- $_ := set $agent "env" (append $agent.env (dict "name" "MUSTER_TLS_IGNORE_CLIENT_CERTIFICATES" "value" "true")) }}
+{{- end }}
+{{- /* With mutual TLS, etcdctl has a certificate, which also works without a quorum. */}}
+{{- include "muster-etcd.addPassword" (list . $pod (ternary (list $agent $etcd) (list $agent) (empty (include "muster-etcd.isMutual" .)))) }}
 {{- toJson $template }}
 {{- end }}
 

@@ -163,9 +163,6 @@ REFUSED: VALUES.auth.rbac.rootPassword has more than 72 bytes, which etcd cannot
 {{- else }}
 {{- include "muster-etcd.findings.overwrite" . }}
 {{- end }}
-{{- if and $rbac.create .Values.handOver (eq .Values.tls.mode "Disabled") }}
-REFUSED: VALUES.handOver cannot keep a password without TLS, because the operator's agents authenticate with certificates. Save the data with `kubectl muster snapshot`, and restore it into an EtcdCluster with spec.auth. Or turn authentication off first, hand over, and then enable TLS and spec.auth: see docs/guides/etcd-chart-password.md. Until then, set VALUES.handOver=false
-{{- end }}
 {{- end }}
 
 {{/*

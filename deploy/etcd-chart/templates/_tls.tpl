@@ -3,6 +3,24 @@ The templates in this file find the TLS settings that would not work, or would l
 */}}
 
 {{/*
+Prints something if etcd takes a client's certificate as its identity.
+*/}}
+{{- define "muster-etcd.isMutual" -}}
+{{- if and (ne .Values.tls.mode "Disabled") (ne .Values.tls.clientCertificates "Ignored") }}yes{{ end }}
+{{- end }}
+
+{{/*
+The further choice for Bitnami's values that ask for TLS and a password, but not for client certificates.
+*/}}
+{{- define "muster-etcd.offerPasswordOnly" -}}
+{{- $isOn := dict }}
+{{- range list "secureTransport" "enableAuthentication" }}
+{{- $_ := set $isOn . (eq (include "muster-etcd.switch" (include "muster-etcd.valueAt" (list $ (print "auth.client." .)))) "on") }}
+{{- end }}
+{{- if and $isOn.secureTransport (not $isOn.enableAuthentication) .Values.auth.rbac.create }} If your clients have only the CA and the password, also add `--set VALUES.tls.clientCertificates=Ignored`.{{ end }}
+{{- end }}
+
+{{/*
 The settings that turn TLS on. Whoever has certificates needs their CA, which the chart's own would replace.
 */}}
 {{- define "muster-etcd.tlsSettings" -}}
@@ -23,6 +41,14 @@ VALUES.tls.mode=Secrets
 {{- $name := include "muster-etcd.name" . }}
 {{- if and (eq $tls.mode "Disabled") (or $tls.issuerRef $tls.secretNames) }}
 REFUSED: VALUES.tls.issuerRef and tls.secretNames have no effect in plain text, so set VALUES.tls.mode={{ ternary "Secrets" "CertManager" (empty $tls.issuerRef) }}
+{{- end }}
+{{- if ne $tls.clientCertificates "Ignored" }}
+{{- else if eq $tls.mode "Disabled" }}
+REFUSED: VALUES.tls.clientCertificates has no effect in plain text. Remove it, or for a new cluster set {{ include "muster-etcd.tlsSettings" . }}
+{{- else if not .Values.auth.rbac.create }}
+REFUSED: VALUES.tls.clientCertificates is Ignored, so every client would have full access without a password. Give root one (docs/guides/etcd-chart-password.md), or set VALUES.tls.clientCertificates=Required
+{{- else if eq (include "muster-etcd.switch" (include "muster-etcd.valueAt" (list . "auth.client.enableAuthentication"))) "on" }}
+REFUSED: VALUES.auth.client.enableAuthentication asks for client certificates, but tls.clientCertificates is Ignored. Turn the former off, or set VALUES.tls.clientCertificates=Required
 {{- end }}
 {{- $needed := dict "Disabled" list "CertManager" (list "issuerRef.name") "Secrets" (list "secretNames.server" "secretNames.peer" "secretNames.agent") }}
 {{- range get $needed $tls.mode }}

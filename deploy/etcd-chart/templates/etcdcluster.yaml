@@ -75,6 +75,9 @@ spec:
     mode: {{ .Values.tls.mode }}
     {{- if ne .Values.tls.mode "Disabled" }}
     trust: Root
+    {{- if not (include "muster-etcd.isMutual" .) }}
+    clientCertificates: Ignored
+    {{- end }}
     {{- range $field := list (ternary "issuerRef" "secretNames" (eq .Values.tls.mode "CertManager")) "dnsNames" "ipAddresses" }}
     {{- with get $.Values.tls $field }}
     {{ $field }}: {{ toJson . }}

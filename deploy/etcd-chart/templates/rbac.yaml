@@ -1,7 +1,7 @@
 {{- include "muster-etcd.read" . }}
 {{- $objects := include "muster-etcd.objects" . | fromJson }}
 {{- /* An agent reads a changed password before its pod terminates, because the kubelet may not have mounted it yet. */}}
-{{- with and (not .Values.handOver) (include "muster-etcd.password" . | fromJson) }}
+{{- with include "muster-etcd.password" . | fromJson }}
 {{- $rule := dict "apiGroups" (list "") "resources" (list "secrets") "resourceNames" (list .name) "verbs" (list "get") }}
 {{- $_ := set $objects.role "rules" (append $objects.role.rules $rule) }}
 {{- end }}

@@ -14,6 +14,7 @@ The check has its own account, because the release may not have the agents' yet.
 {{- $existingSecret := ternary (tpl (.Values.auth.rbac.existingSecret | default "") .) "" .Values.auth.rbac.create }}
 {{- if eq $existingSecret $name }}{{ $env = append $env (dict "name" "MUSTER_KEEP_SECRET" "value" "true") }}{{ end }}
 {{- if .Values.tls.ownCA }}{{ $env = append $env (dict "name" "MUSTER_OWN_CA" "value" "true") }}{{ end }}
+{{- if eq .Values.tls.clientCertificates "Ignored" }}{{ $env = append $env (dict "name" "MUSTER_PASSWORD_ONLY" "value" "true") }}{{ end }}
 {{- /* Without lookup, as with Argo CD, the chart cannot keep a policy that an earlier release has created unasked. */}}
 {{- $dropsPolicy := and .Values.networkPolicy.enabled (eq (include "muster-etcd.admitted" .) "none") }}
 {{- if $dropsPolicy }}{{ $env = append $env (dict "name" "MUSTER_DROPS_POLICY" "value" "true") }}{{ end }}

@@ -2,6 +2,8 @@
 
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::PodTemplateSpec;
+use muster_api::crd::users::SecretEntry;
+use muster_api::protocol::names::PASSWORD_VOLUME;
 use muster_api::protocol::transport::Transport;
 
 /// The name of the agent's container.
@@ -32,6 +34,20 @@ pub(crate) const TRUST: &str = "MUSTER_TLS_TRUST";
 
 /// The variable that is set for agents and hooks if plain text is accepted besides TLS.
 pub(crate) const OPTIONAL: &str = "MUSTER_TLS_OPTIONAL";
+
+/// The agent's variable that is set if etcd asks its clients for no certificate.
+pub(crate) const IGNORE_CLIENT_CERTIFICATES: &str = "MUSTER_TLS_IGNORE_CLIENT_CERTIFICATES";
+
+/// The source of the root password with which the template's agents log in, if they do.
+pub(crate) fn password(template: &PodTemplateSpec) -> Option<SecretEntry> {
+    let mut volumes = template.spec.as_ref()?.volumes.iter().flatten();
+    let volume = volumes.find(|volume| volume.name == PASSWORD_VOLUME)?;
+    let secret = volume.projected.as_ref()?.sources.as_ref()?.first()?.secret.as_ref()?;
+    Some(SecretEntry {
+        name: secret.name.clone(),
+        key: secret.items.as_ref()?.first()?.key.clone(),
+    })
+}
 
 /// The digest of the CAs that the template's pods trust.
 pub(crate) fn trust(template: &PodTemplateSpec) -> Option<&str> {

@@ -187,3 +187,10 @@ func TestTheCheckMountsTheNewPasswordButStartsWithoutIt(t *testing.T) {
 		contains(t, asJSON(get(job, "spec.template.spec.volumes")), expected)
 	}
 }
+
+func TestNoValueOfBitnamisTurnsClientCertificatesOff(t *testing.T) {
+	const values = "{auth: {rbac: {rootPassword: a}, client: {secureTransport: true, enableAuthentication: false}}, tls: {mode: CertManager}}"
+	if strings.Contains(accepted(t, parse(t, values)), "IGNORE_CLIENT_CERTIFICATES") {
+		t.Error("etcd would ask for no certificate")
+	}
+}

@@ -50,6 +50,8 @@ pub(crate) struct Cluster<'a> {
     clients: Option<&'a str>,
     /// Root's password, if clients log in.
     password: Option<&'a str>,
+    /// False if clients have only the CA.
+    shows_certificate: bool,
     /// What follows the cluster's name in that of its peer Service.
     pub(crate) peer_suffix: &'static str,
     /// How many times longer than with an empty database its pods may take to be replaced.
@@ -66,6 +68,7 @@ impl<'a> Cluster<'a> {
             tls: cx.tls,
             clients: None,
             password: None,
+            shows_certificate: true,
             peer_suffix: "peer",
             slowness: 1,
         }
@@ -89,6 +92,15 @@ impl<'a> Cluster<'a> {
     pub(crate) fn with_password(self, password: &'a str) -> Self {
         let password = Some(password);
         Self { password, ..self }
+    }
+
+    /// The same cluster with TLS, for clients that have only its CA.
+    pub(crate) fn without_certificate(self) -> Self {
+        Self {
+            tls: true,
+            shows_certificate: false,
+            ..self
+        }
     }
 
     /// The same cluster, with the peer Service of the etcd chart.
@@ -160,9 +172,13 @@ impl<'a> Cluster<'a> {
         let file = |name: &str| data.get(name).map(|bytes| bytes.0.clone()).unwrap_or_default();
         let options = TlsOptions::new()
             .domain_name(service_host(self.name, &self.cx.namespace))
-            .ca_certificate(Certificate::from_pem(file("ca.crt")))
-            .identity(Identity::from_pem(file("tls.crt"), file("tls.key")));
-        Ok(Some(options))
+            .ca_certificate(Certificate::from_pem(file("ca.crt")));
+        let identity = Identity::from_pem(file("tls.crt"), file("tls.key"));
+        Ok(Some(if self.shows_certificate {
+            options.identity(identity)
+        } else {
+            options
+        }))
     }
 
     /// Applies the manifest with this size.

@@ -3,8 +3,13 @@
 //! Enabling it through etcd's API would leave the cluster open for a moment, and a watch from that moment stays open for good. So
 //! the founder restores a database that has only the users. `etcdutl` also writes the Raft snapshot from which joiners get them.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, ensure};
+use futures::FutureExt as _;
+use futures::future::select_ok;
 use muster_api::protocol::snapshot_source::SnapshotSource;
+use muster_membership::StartPlan;
 
 use super::Executor;
 use super::start::archive_interrupted_start;
@@ -14,7 +19,45 @@ use crate::sidecar::member::{LocalMember, opened};
 use crate::socket::protocol::RestoreOrder;
 use crate::volume::root_user;
 
+/// How long a joining seat waits for a member to say whether authentication is enabled.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
+
 impl Executor {
+    /// Whether etcd will demand a login from its first request, in a pod that ignores client certificates. `restores` says whether
+    /// it starts from a snapshot.
+    pub(super) async fn starts_with_login(
+        &self,
+        member: &mut LocalMember,
+        plan: &StartPlan,
+        restores: bool,
+    ) -> anyhow::Result<bool> {
+        if !self.ctx.config.certificates.ignores_clients() {
+            return Ok(false);
+        }
+        let database = match plan {
+            // A joiner serves only once it has applied all that the cluster had when it started.
+            StartPlan::Existing { .. } => {
+                let addresses = member.known_addresses().into_values();
+                let mut urls: Vec<_> = addresses.map(|address| self.ctx.client_url(&address)).collect();
+                urls.extend(self.ctx.etcd.elsewhere());
+                ensure!(
+                    !urls.is_empty(),
+                    "no member is known that could say whether authentication is enabled"
+                );
+                let asked = select_ok(urls.iter().map(|url| self.ctx.etcd.auth_revision(url).boxed()));
+                let answer = tokio::time::timeout(STATUS_TIMEOUT, asked).await;
+                let (revision, _) = answer.context("no member says whether authentication is enabled")??;
+                return Ok(revision.is_some());
+            }
+            StartPlan::New {
+                from_snapshot: false, ..
+            } => return Ok(restores),
+            StartPlan::New { .. } if restores => member.awaited_snapshot(),
+            StartPlan::New { .. } | StartPlan::Resume => member.volume.as_ref().map(|volume| volume.database()),
+        };
+        Ok(database.is_some_and(|file| root_user::demands_login(&file)))
+    }
+
     /// The password in the Secret, if the data that a recovery starts from has another one. That one may be lost.
     pub(super) fn password_to_set(&self, member: &LocalMember) -> Option<String> {
         let record = member.observed.known_record()?;

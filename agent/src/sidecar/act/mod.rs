@@ -163,7 +163,7 @@ impl Executor {
             }
             Action::ChangePeerUrl { url } => self.change_peer_url(member, url).await,
             Action::PublishMembers => self.publish_members(member).await,
-            Action::Start(plan) => self.start(member, plan),
+            Action::Start(plan) => self.start(member, plan).await,
             Action::AddLearner => self.add_learner(member).await,
             Action::Promote { member: id } => self.promote(member, *id).await,
             Action::RestartLearner => {

@@ -28,7 +28,7 @@ const WAL_CREATION_TIMEOUT: Duration = Duration::from_secs(40);
 
 impl Executor {
     /// Tells the launcher to start etcd.
-    pub(super) fn start(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<()> {
+    pub(super) async fn start(&mut self, member: &mut LocalMember, plan: &StartPlan) -> anyhow::Result<()> {
         // The wait is bounded, so that certificates that have changed since cannot keep the member down. If the right
         // ones arrive later, the check of the certificates restarts etcd.
         anyhow::ensure!(
@@ -63,19 +63,11 @@ impl Executor {
             ipv6: self.ctx.config.pod_ip.is_ipv6(),
             options: &self.ctx.options,
         };
-        let mut args = client_auth::prepare(seat.certificates, self.ctx.config.run_dir(), seat.options, own_key)?;
+        let restore = self.first_data(member, seat, plan)?;
+        let demands_login = self.starts_with_login(member, plan, restore.is_some()).await?;
+        let run_dir = self.ctx.config.run_dir();
+        let mut args = client_auth::prepare(seat.certificates, run_dir, seat.options, own_key, demands_login)?;
         args.extend(start_flags(seat, plan));
-        let restore = match plan {
-            StartPlan::New { token, from_snapshot } if *from_snapshot && !install_prepared(member)? => {
-                self.set_recovered_password(member)?;
-                Some(self.restore_order(member, seat, token)?)
-            }
-            StartPlan::New {
-                token,
-                from_snapshot: false,
-            } => self.restore_of_users(member, seat, token)?,
-            _ => None,
-        };
         let learner_places = self.slots_for(member, plan)?;
         member.voters.note_start(matches!(plan, StartPlan::New { .. }));
         self.next_plan += 1;
@@ -97,6 +89,26 @@ impl Executor {
         };
         self.close_ports_if_due(&mut order);
         Ok(self.ctx.launcher.send_start(order)?)
+    }
+
+    /// The restore that gives a new cluster its data or its users, if it needs one.
+    fn first_data(
+        &self,
+        member: &mut LocalMember,
+        seat: SeatFlags<'_>,
+        plan: &StartPlan,
+    ) -> anyhow::Result<Option<RestoreOrder>> {
+        let StartPlan::New { token, from_snapshot } = plan else {
+            return Ok(None);
+        };
+        if !from_snapshot {
+            return self.restore_of_users(member, seat, token);
+        }
+        if install_prepared(member)? {
+            return Ok(None);
+        }
+        self.set_recovered_password(member)?;
+        self.restore_order(member, seat, token).map(Some)
     }
 
     /// Records on the volume which cluster this seat bootstraps, and from what.

@@ -1,5 +1,8 @@
 //! The flags by which etcd identifies its clients, and the files that the agent makes for them in the pod's run directory.
 //!
+//! **Client certificates** are demanded unless the pod ignores them and the data demands a password. So etcd is never open to all clients over
+//! TLS. With `--trusted-ca-file` it demands a certificate even without `--client-cert-auth`, and without that file a certificate identifies nobody.
+//!
 //! **The JSON gateway** connects to its own etcd as a client, by default with the server certificate. A request with neither
 //! a token nor an `Accept` header runs as that certificate's common name (`AuthInfoFromTLS` in etcd's `auth/store.go`). So the
 //! gateway gets a self-signed certificate without a common name, which only this pod's etcd trusts. It cannot sign others.
@@ -28,6 +31,8 @@ use crate::volume::identity::write_atomically;
 /// A year. Default tokens are extended by each use, so existing clients may never log in a second time. A token is useless
 /// without a client certificate.
 const TTL: &str = "8760h";
+/// Without client certificates, a token alone gives access, and one of root outlasts a change of its password.
+const TTL_WITHOUT_CERTIFICATE: &str = "1h";
 /// The seconds for which a token that the agent signs is valid.
 const OWN_TOKEN_SECONDS: i64 = 60;
 /// etcd accepts a token whose revision is not below that of its auth store, and reads it as a 64-bit float.
@@ -37,7 +42,7 @@ const END_OF_CERTIFICATE: &str = "-----END CERTIFICATE-----\n";
 const TRUSTED: &str = "client-ca.crt";
 
 /// Writes the files to `dir` and returns the flags; none without TLS. `own_key` is the cluster's ID if the token key depends
-/// on it. The flags do not depend on whether authentication is enabled, so that enabling it restarts nothing.
+/// on it. `demands_login` says whether etcd starts with authentication enabled. With mutual TLS, the flags do not depend on that.
 ///
 /// # Errors
 /// The pod's certificates cannot be read, or `dir` cannot be written.
@@ -46,14 +51,25 @@ pub(crate) fn prepare(
     dir: &Path,
     options: &[String],
     own_key: Option<HexId>,
+    demands_login: bool,
 ) -> anyhow::Result<Vec<String>> {
     if !certificates.are_used() {
         return Ok(Vec::new());
     }
     record_cas(certificates, dir);
-    let mut flags = gateway_flags(certificates, dir)?.to_vec();
+    let mut flags = Vec::new();
+    if certificates.ignores_clients() && demands_login {
+        _ = fs::remove_file(dir.join(TRUSTED));
+    } else {
+        flags.extend(certificate_flags(certificates, dir)?);
+    }
     flags.extend(token_flag(certificates, dir, options, own_key)?);
     Ok(flags)
+}
+
+/// Whether the etcd that started last demands client certificates.
+pub(crate) fn demands_certificates(dir: &Path) -> bool {
+    dir.join(TRUSTED).exists()
 }
 
 /// Records the CAs that etcd is about to load. A failure only costs the [check of the certificates](crate::pod::trust), and an earlier
@@ -69,7 +85,7 @@ fn record_cas(certificates: &Certificates, dir: &Path) {
     }
 }
 
-fn gateway_flags(certificates: &Certificates, dir: &Path) -> anyhow::Result<[String; 3]> {
+fn certificate_flags(certificates: &Certificates, dir: &Path) -> anyhow::Result<[String; 4]> {
     const PAIR: &str = "gateway.pem";
     let pair = fs::read_to_string(dir.join(PAIR)).or_else(|_| nameless_pair())?;
     let certificate = pair.split_inclusive(END_OF_CERTIFICATE).next().unwrap_or_default();
@@ -78,6 +94,7 @@ fn gateway_flags(certificates: &Certificates, dir: &Path) -> anyhow::Result<[Str
     let trusted = [certificate.as_bytes(), &authorities].concat();
     let (trusted, pair) = (keep(dir, TRUSTED, &trusted)?, keep(dir, PAIR, pair.as_bytes())?);
     Ok([
+        "--client-cert-auth".to_owned(),
         format!("--trusted-ca-file={}", trusted.display()),
         format!("--client-cert-file={}", pair.display()),
         format!("--client-key-file={}", pair.display()),
@@ -111,8 +128,13 @@ fn token_flag(
         None => mounted,
     };
     let file = file.display();
+    let ttl = if certificates.ignores_clients() {
+        TTL_WITHOUT_CERTIFICATE
+    } else {
+        TTL
+    };
     Ok(Some(format!(
-        "--auth-token=jwt,sign-method=HS256,priv-key={file},ttl={TTL}"
+        "--auth-token=jwt,sign-method=HS256,priv-key={file},ttl={ttl}"
     )))
 }
 
@@ -139,6 +161,30 @@ fn keep(dir: &Path, name: &str, content: &[u8]) -> anyhow::Result<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn certificates_are_demanded_unless_the_pod_ignores_them_and_the_data_demands_a_password() {
+        let dir = tempfile::tempdir().unwrap();
+        let mutual = Certificates::of_folder("db.ns.svc", dir.path());
+        for file in [mutual.path(Certificate::Server, "ca.crt"), mutual.token_key()] {
+            fs::create_dir(file.parent().unwrap()).unwrap();
+            fs::write(file, "text").unwrap();
+        }
+        let ignoring = mutual.clone().ignoring_clients();
+        for (certificates, demands_login, expected, ttl) in [
+            (&mutual, true, true, "ttl=8760h"),
+            (&ignoring, true, false, "ttl=1h"),
+            (&ignoring, false, true, "ttl=1h"),
+        ] {
+            let flags = prepare(certificates, dir.path(), &[], None, demands_login)
+                .unwrap()
+                .join(" ");
+            assert_eq!(flags.contains("--client-cert-auth"), expected, "{flags}");
+            assert_eq!(flags.contains("--trusted-ca-file"), expected, "{flags}");
+            assert_eq!(demands_certificates(dir.path()), expected);
+            assert!(flags.ends_with(ttl), "{flags}");
+        }
+    }
 
     #[test]
     fn tokens_are_signed_if_there_is_a_key_and_the_spec_chooses_nothing_else() {

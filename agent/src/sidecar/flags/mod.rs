@@ -10,7 +10,7 @@
 //! | `--advertise-client-urls` | the seat's DNS name, as in its peer URL |
 //! | `--initial-advertise-peer-urls` | the seat's peer URL |
 //! | `--cert-file` and the like | the pod's certificates, where the cluster uses TLS |
-//! | `--trusted-ca-file`, `--client-cert-file`, `--auth-token` | with TLS; see [`crate::sidecar::flags::client_auth`] |
+//! | `--client-cert-auth`, `--trusted-ca-file`, `--client-cert-file`, `--auth-token` | with TLS; see [`crate::sidecar::flags::client_auth`] |
 //! | `--auto-compaction-mode`, `--auto-compaction-retention` | 1 h, unless extra options override it, or in a migration |
 //! | extra options | from the EtcdCluster's spec |
 //! | `--initial-cluster` | from the plan: this seat alone, or the members that this one joins |
@@ -154,7 +154,7 @@ pub(crate) fn restore_order(
     RestoreOrder { args, made }
 }
 
-/// The flags that require mutual TLS from clients and peers. The peer client certificate differs from the peer server
+/// The flags that serve TLS, and require certificates from peers. The peer client certificate differs from the peer server
 /// certificate: etcd resolves every host name in a client certificate (`checkCertSAN` in etcd's `listener_tls.go`), and
 /// DNS servers would cache the negative responses for future seats.
 fn tls_flags(seat: SeatFlags<'_>) -> Vec<String> {
@@ -165,7 +165,6 @@ fn tls_flags(seat: SeatFlags<'_>) -> Vec<String> {
     let mut flags = vec![
         file("cert-file", Certificate::Server, "tls.crt"),
         file("key-file", Certificate::Server, "tls.key"),
-        "--client-cert-auth".into(),
         file("peer-cert-file", Certificate::Peer, "tls.crt"),
         file("peer-key-file", Certificate::Peer, "tls.key"),
         file("peer-trusted-ca-file", Certificate::Peer, "ca.crt"),
@@ -279,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_with_tls_requires_client_and_peer_certificates() {
+    fn a_member_with_tls_requires_peer_certificates() {
         let certificates = Certificates::of_folder("db.prod.svc", "/tls");
         let given = SeatFlags {
             peer_url: "https://db-1.db-peer:2380",
@@ -288,7 +287,7 @@ mod tests {
         };
         let flags = start_flags(given, &StartPlan::Resume);
         assert_eq!(
-            flags[2..17],
+            flags[2..16],
             [
                 "--listen-peer-urls=https://0.0.0.0:2380,https://0.0.0.0:2385",
                 "--listen-client-urls=https://0.0.0.0:2379",
@@ -297,7 +296,6 @@ mod tests {
                 "--initial-advertise-peer-urls=https://db-1.db-peer:2380",
                 "--cert-file=/tls/server/tls.crt",
                 "--key-file=/tls/server/tls.key",
-                "--client-cert-auth",
                 "--peer-cert-file=/tls/peer/tls.crt",
                 "--peer-key-file=/tls/peer/tls.key",
                 "--peer-trusted-ca-file=/tls/peer/ca.crt",
@@ -312,7 +310,7 @@ mod tests {
             ..given
         };
         let flags = start_flags(beside_others, &StartPlan::Resume);
-        assert_eq!(flags[15], "--peer-client-cert-auth");
+        assert_eq!(flags[14], "--peer-client-cert-auth");
         assert!(!flags.iter().any(|flag| flag.contains("allowed-cn")), "{flags:?}");
     }
 

@@ -109,10 +109,15 @@ enum AuthError {
         etcdctl: String,
     },
     #[error(
-        "No member can join or leave: etcd has authentication enabled, and agents cannot authenticate without TLS. \
-         Run `{0} auth disable`."
+        "No member can join or leave: etcd has authentication enabled, and the agents have no password. Put the root password \
+         under the key password of Secret {0}, and then set spec.auth.enabled."
     )]
     Nameless(String),
+    #[error(
+        "No member can join or leave: etcd rejects the root password in the Secret. Add the password that etcd has to that Secret, \
+         under the password's key followed by -previous."
+    )]
+    Rejected,
     #[error("Authentication is unchanged: the API server has not confirmed the StatefulSet's requested state.")]
     Unconfirmed,
     #[error("A request as the agents' etcd user failed: {0}.")]
@@ -268,8 +273,9 @@ impl AuthReconciler {
                 .enable_authentication(&self.url, &self.user, &password)
                 .await?;
             self.known.enabled = Some(true);
-            // Root may have existed already, with another password.
-            self.known.other = Some((password, Instant::now()));
+            if let Some(session) = self.etcd.session() {
+                session.accept(&password);
+            }
             return Ok(());
         }
         let known = self.etcd.has_root_role(&self.url, &self.user).await?;
@@ -279,7 +285,8 @@ impl AuthReconciler {
                 create_agent_user(*root, &self.user).await?;
             }
             _ if !known => self.take_over(restored, &password).await?,
-            Login::WrongPassword => return self.adopt(&password).await,
+            // Agents that log in change the password together.
+            Login::WrongPassword if self.etcd.session().is_none() => return self.adopt(&password).await,
             _ => {}
         }
         self.known.other = None;
@@ -331,14 +338,20 @@ impl AuthReconciler {
     }
 
     fn password(&self) -> String {
-        read_password(&self.certificates.root_password())
+        match self.etcd.session() {
+            Some(session) => session.wanted(),
+            None => read_password(&self.certificates.root_password()),
+        }
     }
 
     fn locked_out(&self) -> AuthError {
         let (pod, namespace) = (&self.pod, &self.namespace);
         let etcdctl = format!("kubectl exec {pod} -n {namespace} -c etcd -- etcdctl --user root:PASSWORD");
+        if self.etcd.session().is_some() {
+            return AuthError::Rejected;
+        }
         if self.url.starts_with("http:") {
-            return AuthError::Nameless(etcdctl);
+            return AuthError::Nameless(self.secret.clone());
         }
         AuthError::LockedOut {
             etcdctl,

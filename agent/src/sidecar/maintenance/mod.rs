@@ -6,6 +6,7 @@
 mod applied_index;
 mod auth;
 mod certificate_check;
+mod client_certificates;
 mod data_check;
 mod downgrade;
 mod failover;
@@ -51,6 +52,7 @@ pub(crate) struct Maintenance {
     applied_index: Task<bool>,
     auth: Task<Option<AuthInput>>,
     pub(crate) certificate_check: CertificateCheck,
+    client_certificates: Task<bool>,
     pub(crate) password: RootPassword,
     users: Task<Option<String>>,
     downgrade: Task<Option<DowngradeStep>>,
@@ -80,6 +82,7 @@ impl Maintenance {
             applied_index: Task::spawn(|input| applied_index::run(ctx.clone(), input)),
             auth: auth::start(ctx, publisher.auth.clone()),
             certificate_check: CertificateCheck::start(ctx),
+            client_certificates: Task::spawn(|input| client_certificates::run(ctx.clone(), input)),
             password: RootPassword::start(ctx),
             users: users::start(ctx, publisher.users.clone()),
             downgrade: Task::spawn(|input| downgrade::run(ctx.clone(), input)),
@@ -108,6 +111,8 @@ impl Maintenance {
         self.slow_disk.update(&self.ctx, view);
         self.auth.set(auth::input(&self.ctx, view));
         self.certificate_check.update(view);
+        self.client_certificates
+            .set(client_certificates::is_due(&self.ctx, view));
         self.users.set(users::input(&self.ctx, view));
         self.password.update(view);
         marker

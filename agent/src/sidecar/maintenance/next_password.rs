@@ -1,4 +1,4 @@
-//! The root password that the etcd chart's next pod will have. The Secret is read only if the mounted copy may be outdated.
+//! The root password that the next pod will have. The Secret is read only if the mounted copy may be outdated.
 
 use std::time::{Duration, Instant};
 

@@ -1,6 +1,6 @@
-//! Keeps authentication enabled in a cluster of the etcd chart, with the root password of its Secret.
+//! Keeps root's password as its Secret has it, where the agents log in with it.
 //!
-//! The leader's agent enables it. Any agent may change the password, since it may be the last one that knows the old one. It does
+//! In a cluster of the etcd chart, the leader's agent also enables authentication. Any agent may change the password, since it may be the last one that knows the old one. It does
 //! so at the latest when its pod terminates. It checks the Secret first, so a kubelet's stale copy cannot undo a change. Nothing
 //! here disables authentication.
 
@@ -46,8 +46,8 @@ pub(crate) enum Problem {
     Failed(Failure),
     #[error(
         "etcd rejects the root password in the Secret, so members may be unable to join or leave. \
-         Set auth.rbac.previousRootPassword to the password that etcd has, or add it to your own Secret under the password's \
-         key followed by -previous. After a rollback, that may be the newer password of the revision that failed"
+         If the etcd chart writes the Secret, set auth.rbac.previousRootPassword to the password that etcd has. Otherwise add that \
+         to the Secret, under the password's key followed by -previous. After a Helm rollback, that may be the newer password of the revision that failed"
     )]
     Rejected,
     #[error(
@@ -140,7 +140,9 @@ impl RootPassword {
             leads: view.leads,
             responds: view.observed.local.fresh(view.now).is_some(),
         };
-        let is_active = self.ctx.workload.is_of_chart() && view.observed.launcher == Launcher::Running;
+        // A migration can be rolled back, so it changes nothing while old members remain.
+        let logs_in = self.ctx.etcd.session().is_some() && !view.migrates();
+        let is_active = (logs_in || self.ctx.workload.is_of_chart()) && view.observed.launcher == Launcher::Running;
         self.task.set(is_active.then_some(local));
     }
 
@@ -159,7 +161,7 @@ impl RootPassword {
         }
     }
 
-    /// What is wrong with the chart's root password, if anything.
+    /// What is wrong with the root password, if anything.
     pub(crate) fn problem(&self) -> Option<Problem> {
         self.problem.borrow().clone()
     }
@@ -230,12 +232,9 @@ async fn settle(ctx: &Context, next: &NextPassword, leads: bool, is_new: bool) -
         return Ok(Some(Problem::Unusable));
     }
     let mut login = etcd.log_in(&url, &wanted).await?;
-    if leads && matches!(login, Login::AuthDisabled) {
-        // Root may still exist from when authentication was last enabled.
-        match etcd.change_password(&url, &wanted).await {
-            Err(failure) if !failure.is_auth_error() => return Err(failure),
-            _ => etcd.enable_authentication(&url, &user, &wanted).await?,
-        }
+    // With the operator, the spec decides that.
+    if leads && ctx.workload.is_of_chart() && matches!(login, Login::AuthDisabled) {
+        etcd.enable_authentication(&url, &user, &wanted).await?;
         tracing::info!("enabled etcd authentication");
     }
     if matches!(login, Login::WrongPassword) {

@@ -48,7 +48,7 @@ pub(super) async fn restart(
     });
     ensure!(
         is_first,
-        "the member is already being defragmented, or loads a renewed CA certificate"
+        "the member is already being defragmented, or loads other TLS settings"
     );
     let mut restart = ctx.restart.subscribe();
     let is_decided = |restart: &Option<PlannedRestart>| !restart.is_some_and(PlannedRestart::is_requested);

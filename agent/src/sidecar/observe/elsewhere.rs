@@ -4,8 +4,6 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
-use muster_api::protocol::workload::AuthWish;
-use muster_api::values::password::read_password;
 use muster_api::values::version::{MINIMUM, MinorVersion, Version};
 use muster_membership::BirthPhase;
 use muster_membership::{EtcdStatus, Reading, Time, VersionGap};
@@ -68,11 +66,10 @@ impl Observer {
             return;
         }
         let (ctx, urls) = (&self.ctx, self.ctx.etcd.elsewhere());
-        let manages_root = ctx.workload.settings().auth == AuthWish::On;
         let credentials = Credentials {
             user: ctx.agents_user(),
             secret: ctx.names.root_password(),
-            password: manages_root.then(|| read_password(&ctx.config.certificates.root_password())),
+            password: ctx.first_password(),
         };
         let Err((url, lockout)) = self.old_users.admit(&ctx.etcd, &urls, credentials).await else {
             return;

@@ -31,10 +31,10 @@ pub(super) struct Credentials {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Lockout {
     #[error(
-        "authentication is enabled, and agents cannot authenticate without TLS: run etcdctl auth disable as root, \
-         which keeps all users, and enable TLS and spec.auth after the migration"
+        "authentication is enabled, and without TLS the agents need root's password: put it under the key password of Secret {0}, \
+         and then set spec.auth.enabled"
     )]
-    PlainText,
+    PlainText(String),
     #[error(
         "authentication is enabled, and this member takes no user name from client certificates: restart the old \
          members one at a time with --client-cert-auth, or run etcdctl auth disable as root"
@@ -103,7 +103,11 @@ async fn check(etcd: &Etcd, urls: &[String], credentials: &Credentials) -> Outco
         match access.map_err(|failure| (url.clone(), failure.into()))? {
             Access::Full => {}
             Access::Denied => denied = denied.or(Some(url)),
-            Access::Anonymous if url.starts_with("http:") => return Err((url.clone(), Lockout::PlainText)),
+            // The login has failed, and the next one shows why.
+            Access::Anonymous if etcd.session().is_some() => denied = denied.or(Some(url)),
+            Access::Anonymous if url.starts_with("http:") => {
+                return Err((url.clone(), Lockout::PlainText(credentials.secret.clone())));
+            }
             Access::Anonymous => return Err((url.clone(), Lockout::IgnoresCertificates)),
         }
     }
@@ -213,7 +217,7 @@ mod tests {
         let second = member(Some("etcdserver: user name is empty"), None).await;
         let urls = [first.url(), second.url()];
         let outcome = check(&Etcd::default(), &urls, &credentials(Some("secret"))).await;
-        assert_eq!(outcome, Err((second.url(), Lockout::PlainText)));
+        assert_eq!(outcome, Err((second.url(), Lockout::PlainText("c-etcd-root".into()))));
         assert!(changes(&first).is_empty());
     }
 

@@ -78,6 +78,7 @@ fn healthy(replicas: u32) -> Case {
             tls: false,
             own_ca: false,
             drops_policy: false,
+            password_only: false,
             password: false,
             etcd_version: "3.6.16".parse().unwrap(),
             upstream: true,

@@ -35,6 +35,20 @@ fn a_lockout_is_refused_with_its_steps() {
 }
 
 #[test]
+fn client_certificates_are_ignored_only_once_all_agents_have_the_password() {
+    let case = |has_password: bool| {
+        healthy(3).rolling().with(|found, change| {
+            change.password = true;
+            change.password_only = true;
+            found.pods.values_mut().for_each(|pod| pod.has_password = has_password);
+        })
+    };
+    case(false).expect_refusal("an upgrade of its own");
+    let Case { found, change } = case(true);
+    assert_eq!(decide(&Names::new("db").headless(), &found, &change), Ok(()));
+}
+
+#[test]
 fn a_move_must_keep_the_password_of_the_other_chart() {
     // The password, the previous one, existingSecret, and the old Secret's manager and resource policy.
     for (case, is_lost) in [

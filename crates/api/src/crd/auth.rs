@@ -12,10 +12,10 @@ use crate::protocol::declared_users::UsersReport;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Auth {
-    /// Enables etcd authentication. A client's user name is the common name of its
-    /// certificate. The certificate in the Secret NAME-client-tls authenticates as
-    /// root, which has full access, and the root password is in the Secret
-    /// NAME-etcd-root. Declare other users in spec.users.
+    /// Enables etcd authentication. The root password is in the Secret NAME-etcd-root.
+    /// With mutual TLS, a client without a password runs as the common name of its
+    /// certificate, which is root for the Secret NAME-client-tls. Declare other users in
+    /// spec.users. Without mutual TLS, a change replaces the pods.
     pub enabled: bool,
     /// An entry of a Secret in this namespace that has the root password, in place of
     /// NAME-etcd-root. Muster only reads it, and follows its changes. Setting or changing

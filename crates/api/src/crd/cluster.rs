@@ -30,7 +30,7 @@ use crate::crd::template::{
     AddedMetadata, DisruptionBudget, MetadataTemplate, PodSettings, PodTemplate, ServiceTemplate,
 };
 use crate::crd::tls::Tls;
-use crate::crd::users::{MAX_USERS, User, permissions_need_auth, users_need_tls};
+use crate::crd::users::{MAX_USERS, User, permissions_need_auth, users_need_passwords, users_need_tls};
 use crate::values::revision::RevisionScale;
 
 /// The desired state of an etcd cluster.
@@ -62,8 +62,8 @@ use crate::values::revision::RevisionScale;
     validation = rules::name(),
     validation = same_bootstrap()
 )]
-#[x_kube(validation = rules::tls_in_steps(), validation = rules::auth_over_tls(), validation = rules::one_image(), validation = one_origin(), validation = one_placement())]
-#[x_kube(validation = permissions_need_auth(), validation = users_need_tls(), validation = rules::one_quota())]
+#[x_kube(validation = rules::tls_in_steps(), validation = rules::certificate_or_password(), validation = rules::one_image(), validation = one_origin(), validation = one_placement())]
+#[x_kube(validation = permissions_need_auth(), validation = users_need_tls(), validation = users_need_passwords(), validation = rules::one_quota())]
 #[serde(rename_all = "camelCase")]
 pub struct EtcdClusterSpec {
     /// Desired number of members, from 0 to 9. Prefer an odd number: an even number of

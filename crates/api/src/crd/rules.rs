@@ -53,13 +53,14 @@ pub(crate) fn tls_in_steps() -> Rule {
     )
 }
 
-/// Authentication requires TLS, because etcd identifies agents by their certificates.
-pub(crate) fn auth_over_tls() -> Rule {
-    let plain =
-        "(self.tls.mode == 'Disabled' || (has(self.tls.plaintextClients) && self.tls.plaintextClients == 'Accepted'))";
+/// The expression that etcd asks its TLS clients for no certificate.
+pub(crate) const IGNORES_CERTIFICATES: &str = "(has(self.tls) && self.tls.mode != 'Disabled' && has(self.tls.clientCertificates) && self.tls.clientCertificates == 'Ignored')";
+
+/// Without either, every client would have full access.
+pub(crate) fn certificate_or_password() -> Rule {
     rule(
-        format!("!(has(self.auth) && self.auth.enabled && has(self.tls) && {plain})"),
-        "spec.auth requires TLS for all clients: enable TLS in spec.tls.mode and remove spec.tls.plaintextClients, or set spec.auth.enabled to false",
+        format!("!{IGNORES_CERTIFICATES} || (has(self.auth) && self.auth.enabled)"),
+        "spec.tls.clientCertificates: Ignored requires authentication: set spec.auth.enabled to true, or remove clientCertificates",
     )
 }
 

@@ -40,6 +40,12 @@ pub struct Tls {
     /// Refused.
     #[serde(default, skip_serializing_if = "crate::crd::is_default")]
     pub plaintext_clients: PlaintextClients,
+    /// Whether etcd's clients need a certificate. With Ignored, they need only the CA
+    /// and a password, and a certificate identifies nobody, so spec.auth.enabled must be
+    /// true. Members and agents still use mutual TLS between themselves. A change
+    /// replaces the pods. Default: Required.
+    #[serde(default, skip_serializing_if = "crate::crd::is_default")]
+    pub client_certificates: ClientCertificates,
     /// The cert-manager issuer that signs the certificates in mode CertManager. Anyone
     /// who can get a client certificate from this issuer can read and write all data in
     /// etcd.
@@ -129,6 +135,16 @@ pub enum PlaintextClients {
     Accepted,
 }
 
+/// Whether etcd's clients need a certificate.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum ClientCertificates {
+    /// etcd accepts only TLS clients with a certificate from its CA.
+    #[default]
+    Required,
+    /// etcd asks for none, and clients log in with a password.
+    Ignored,
+}
+
 /// Reference to a cert-manager issuer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -203,6 +219,12 @@ impl Tls {
             (_, PlaintextClients::Accepted) => Transport::Both,
             (_, PlaintextClients::Refused) => Transport::Tls,
         }
+    }
+
+    /// Whether etcd serves TLS without asking its clients for a certificate.
+    #[must_use]
+    pub fn ignores_client_certificates(&self) -> bool {
+        self.mode != TlsMode::Disabled && self.client_certificates == ClientCertificates::Ignored
     }
 
     /// The validity period of the certificates.

@@ -10,6 +10,7 @@ use kube::core::Rule;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::crd::rules::IGNORES_CERTIFICATES;
 use crate::crd::rules::{duration_form, rule};
 use crate::protocol::declared_users::GrantedAccess;
 use crate::{Names, digest};
@@ -239,6 +240,17 @@ pub(crate) fn users_need_tls() -> Rule {
     rule(
         "!has(self.users) || size(self.users) == 0 || !has(self.tls) || self.tls.mode != 'Disabled'",
         "spec.users requires TLS: change spec.tls.mode, or remove the users",
+    )
+}
+
+/// A certificate that etcd does not ask for identifies nobody.
+pub(crate) fn users_need_passwords() -> Rule {
+    rule(
+        format!(
+            "!has(self.users) || !{IGNORES_CERTIFICATES} || \
+             self.users.all(user, has(user.passwordFrom) || (has(user.authentication) && user.authentication == 'Password'))"
+        ),
+        "with spec.tls.clientCertificates: Ignored, a certificate identifies nobody: set authentication to Password for each of spec.users",
     )
 }
 

@@ -89,11 +89,13 @@ pub const ROOT_PASSWORD: &str = "root/password";
 pub const TOKEN_KEY: &str = "token/key";
 /// Name of the volume with the certificates.
 pub const TLS_VOLUME: &str = "muster-tls";
-/// The volume with root's password in a pod of the etcd chart.
+/// The volume with root's password, in a pod whose agent logs in with it.
 pub const PASSWORD_VOLUME: &str = "muster-password";
+/// The variable with the path of that password's file, in each container that logs in.
+pub const PASSWORD_VARIABLE: &str = "MUSTER_PASSWORD_FILE";
 
 /// Names of the volumes that Muster adds to pods.
-pub const OWN_VOLUMES: [&str; 4] = [CLAIM_TEMPLATE, "run", TLS_VOLUME, "token"];
+pub const OWN_VOLUMES: [&str; 5] = [CLAIM_TEMPLATE, "run", TLS_VOLUME, PASSWORD_VOLUME, "token"];
 
 /// A certificate of a cluster with TLS, named after its holder. All seats share each certificate, so adding a seat
 /// needs no signer.

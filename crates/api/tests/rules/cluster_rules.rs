@@ -155,19 +155,21 @@ fn switching_tls_needs_a_step_that_accepts_both() {
 }
 
 #[test]
-fn authentication_needs_tls_for_all_clients() {
-    let with = |enabled: bool, tls: Value| json!({ "size": 3, "auth": { "enabled": enabled }, "tls": tls });
-    let (off, both) = (
-        json!({ "mode": "Disabled" }),
-        json!({ "mode": "Auto", "plaintextClients": "Accepted" }),
+fn tls_without_client_certificates_needs_authentication_and_users_with_passwords() {
+    let with = |more: Value| {
+        let mut spec = json!({ "size": 3, "tls": { "mode": "Auto", "clientCertificates": "Ignored" } });
+        spec.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+        new(spec).join("; ")
+    };
+    let on = json!({ "enabled": true });
+    assert!(with(json!({})).contains("requires authentication"));
+    assert!(with(json!({ "auth": { "enabled": false } })).contains("requires authentication"));
+    assert!(with(json!({ "auth": on, "users": [{ "name": "a" }] })).contains("identifies nobody"));
+    assert_eq!(
+        with(json!({ "auth": on, "users": [{ "name": "a", "authentication": "Password" }] })),
+        ""
     );
-    for plain in [off, both] {
-        assert!(new(with(false, plain.clone())).is_empty());
-        let said = new(with(true, plain));
-        assert!(said.len() == 1 && said[0].contains("auth requires TLS"), "{said:?}");
-    }
-    assert!(new(with(true, json!({ "mode": "Auto" }))).is_empty());
-    assert!(new(json!({ "size": 3, "auth": { "enabled": true } })).is_empty());
+    assert_eq!(with(json!({ "auth": on, "tls": { "mode": "Disabled" } })), "");
 }
 
 /// The CRD recognizes the agent's flags by a regular expression, and the operator by a list.

@@ -1,4 +1,4 @@
-//! Lets a member's clients go before a long defragmentation, which would block them, or before etcd loads a renewed CA certificate.
+//! Lets a member's clients go before a long defragmentation, which would block them, or before etcd loads other TLS settings.
 //!
 //! The member takes the steps of a terminating pod: its [`turn`], a leadership transfer and a drain. etcd then restarts with its
 //! client ports closed to other pods. It votes while the agent defragments it, so it needs no snapshot afterwards.
@@ -39,6 +39,13 @@ fn wording(purpose: RestartPurpose) -> Wording {
             under_way: "restarting etcd to load the renewed CA certificate",
             finished: "returning to the Service with the renewed CA certificate",
         },
+        RestartPurpose::PasswordOnly => Wording {
+            reason: Reason::Resuming,
+            name: "the restart that admits clients without a certificate",
+            aim: "admit clients without a certificate",
+            under_way: "restarting etcd to admit clients without a certificate, now that authentication is enabled",
+            finished: "returning to the Service for clients without a certificate",
+        },
     }
 }
 
@@ -71,8 +78,8 @@ fn let_clients_go(
         return Err(postponed("the rollout has replaced this pod"));
     }
     let workload = observed.workload.fresh(now).copied();
-    if purpose == RestartPurpose::RenewedCa && has_no_member_to_spare(observed, workload, now) {
-        // A pause of some seconds is better than the expiry, after which no client could connect.
+    if purpose != RestartPurpose::Defragmentation && has_no_member_to_spare(observed, workload, now) {
+        // A pause of some seconds is better than settings with which clients cannot connect.
         let restart = [Action::RestartWithoutClients];
         let mut draft = Draft::act(Phase::Voter, words.reason, words.under_way, restart);
         draft.drains = true;

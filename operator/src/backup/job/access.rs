@@ -7,13 +7,14 @@ use muster_api::Reason;
 use muster_api::crd::cluster::EtcdCluster;
 use muster_api::crd::inherited::InheritedMetadata;
 use muster_api::crd::logs::LogFormat;
+use muster_api::crd::users::SecretEntry;
 use muster_api::protocol::names::{AGENT_PORT, CLIENT_PORT, Names, RESTORE_INSTEAD_OF, SNAPSHOT_PORT};
 use muster_api::protocol::rollback::record::Request;
 use muster_api::protocol::workload::replicas;
 
 use crate::backup::BackupCause;
 use crate::k8s::conditions::UNPLACED;
-use crate::k8s::template::{image, transport};
+use crate::k8s::template::{image, password, transport};
 
 /// The container's environment variable that holds the pod's namespace. Arguments never name a namespace, so that a Job
 /// or CronJob copied to another one, as Velero does, never reaches the original cluster or its snapshots.
@@ -43,8 +44,10 @@ pub(crate) struct Access {
     pub(crate) may_be_recovered: bool,
     /// Whether Kubernetes refuses to create or to schedule the pods.
     pub(crate) is_refused: bool,
-    /// Whether the members use mutual TLS.
+    /// Whether the members use TLS.
     pub(crate) tls: bool,
+    /// The source of the root password, if the agents log in with it.
+    pub(crate) password: Option<SecretEntry>,
     /// The members' etcd image.
     pub(crate) etcd_image: String,
     /// The cluster's image pull Secrets.
@@ -73,6 +76,7 @@ impl Access {
             may_be_recovered: restore.is_none() && has_outage,
             is_refused: UNPLACED.iter().any(|unplaced| Some(unplaced.name()) == reason),
             tls: template.is_some_and(|template| transport(template).has_tls()),
+            password: template.and_then(password),
             etcd_image: image(set).unwrap_or_default(),
             pull_secrets: cluster.spec.image_pull_secrets.clone(),
             inherited: cluster.spec.inherited_metadata.clone(),

@@ -35,6 +35,8 @@ const SETTINGS_DIR: &str = "/etc/muster/store";
 pub(super) const TRIAL_DIR: &str = "/trial";
 /// The mount path of the client certificate.
 const CERTIFICATES_DIR: &str = "/etc/muster/certificates";
+/// The mount path of the root password.
+const PASSWORD_DIR: &str = "/etc/muster/root";
 /// How long a finished Job is kept, with its pod's log.
 pub(crate) const KEPT_SECONDS: i32 = 6 * 3600;
 /// The default deadline of a backup.
@@ -42,7 +44,7 @@ const DEADLINE_SECONDS: i64 = 6 * 3600;
 /// The number of retries of a backup.
 pub(super) const RETRIES: i32 = 3;
 
-/// The commands that need no certificate, as they only read the store.
+/// The commands that need no credentials, as they only read the store.
 pub(super) const RESOLVE: &str = "resolve";
 pub(super) const LIST: &str = "list";
 
@@ -147,6 +149,33 @@ impl JobSettings<'_> {
         }
     }
 
+    /// What a task needs to reach etcd and the agents.
+    fn credentials(&self, task: &str) -> Credentials {
+        let mut all = Credentials::default();
+        if [RESOLVE, LIST].contains(&task) {
+            return all;
+        }
+        if self.access.tls {
+            let name = self.access.names.server_name(OWN_NAMESPACE);
+            all.arguments
+                .extend(["--certificates", CERTIFICATES_DIR, "--server-name", &name].map(str::to_owned));
+            // The agents' client certificate and the CA bundle.
+            let secret = self.access.names.certificate(Certificate::Agent);
+            let files = [key::CERTIFICATE, key::KEY, key::TRUSTED].map(|name| file(name, name));
+            all.volumes
+                .push(secret_volume("certificates", secret, Some(files.into())));
+            all.mounts.push(mount("certificates", CERTIFICATES_DIR, Some(true)));
+        }
+        if let Some(source) = &self.access.password {
+            all.arguments.push(format!("--password-file={PASSWORD_DIR}/password"));
+            let files = vec![file(&source.key, "password")];
+            all.volumes
+                .push(secret_volume("password", source.name.clone(), Some(files)));
+            all.mounts.push(mount("password", PASSWORD_DIR, Some(true)));
+        }
+        all
+    }
+
     /// The pod for a run of `muster-backup`, with this restart policy.
     pub(crate) fn pod(&self, work: Work<'_>, restart: &str) -> PodTemplateSpec {
         let (mut volumes, mut mounts) = work.volumes();
@@ -155,15 +184,10 @@ impl JobSettings<'_> {
             arguments.extend(["--settings".to_owned(), SETTINGS_DIR.to_owned()]);
         }
         arguments.extend_from_slice(&work.arguments);
-        if self.access.tls && ![RESOLVE, LIST].contains(&work.task) {
-            let name = self.access.names.server_name(OWN_NAMESPACE);
-            arguments.extend(["--certificates", CERTIFICATES_DIR, "--server-name", &name].map(str::to_owned));
-            // The agents' client certificate and the CA bundle.
-            let secret = self.access.names.certificate(Certificate::Agent);
-            let files = [key::CERTIFICATE, key::KEY, key::TRUSTED].map(|name| file(name, name));
-            volumes.push(secret_volume("certificates", secret, Some(files.into())));
-            mounts.push(mount("certificates", CERTIFICATES_DIR, Some(true)));
-        }
+        let credentials = self.credentials(work.task);
+        arguments.extend(credentials.arguments);
+        volumes.extend(credentials.volumes);
+        mounts.extend(credentials.mounts);
         let added = work.settings.env.iter().map(|added| value(&added.name, &added.value));
         let variables = added.chain(work.store.settings.iter().map(|(name, text)| value(name, text)));
         let variables = variables.chain([field(NAMESPACE_VARIABLE, "metadata.namespace")]);
@@ -206,6 +230,14 @@ impl JobSettings<'_> {
             spec: Some(spec),
         }
     }
+}
+
+/// The parts of a pod that give it the cluster's certificate and password.
+#[derive(Default)]
+struct Credentials {
+    arguments: Vec<String>,
+    volumes: Vec<Volume>,
+    mounts: Vec<VolumeMount>,
 }
 
 /// The user's part of the pod spec.

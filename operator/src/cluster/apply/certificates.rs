@@ -142,7 +142,7 @@ impl Target<'_> {
     /// # Errors
     /// The existing Secret has no password or is about to be deleted, or a request failed.
     pub(crate) async fn root_password(&self, cluster: &ValidSpec) -> Result<(), ReconcileError> {
-        let name = build::root_password::source(cluster).name;
+        let name = cluster.password_source().name;
         let found = self.secret(&name).await?;
         if let Some(source) = &cluster.pods.root_password {
             let provided = build::root_password::provided(found.as_ref(), source, "spec.auth.rootPasswordFrom");

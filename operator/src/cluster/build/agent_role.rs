@@ -56,6 +56,10 @@ fn rules(cluster: &DesiredCluster) -> Vec<PolicyRule> {
         let list = declared_users::secret_name(&cluster.spec.names);
         rules.push(rule("", &["secrets"], &["get"], &[&list]));
     }
+    // An agent reads a changed password before its pod terminates, because the kubelet may not have mounted it yet.
+    if let Some(source) = &cluster.login.password {
+        rules.push(rule("", &["secrets"], &["get"], &[&source.name]));
+    }
     rules
 }
 

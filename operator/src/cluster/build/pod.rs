@@ -17,9 +17,13 @@ use muster_api::protocol::names::{
 use crate::cluster::desired::DesiredCluster;
 use crate::k8s::container::{confined, field, json_logs, mount, port, probe, quantities, unprivileged, value};
 use crate::k8s::fields::some;
-use crate::k8s::template::{AGENT, ETCD_IMAGE, ETCD_OPTIONS, HTTP_PORT, OPTIONAL, POD_ANNOTATIONS, SERVER_NAME, TRUST};
+use crate::k8s::template::{
+    AGENT, ETCD_IMAGE, ETCD_OPTIONS, HTTP_PORT, IGNORE_CLIENT_CERTIFICATES, OPTIONAL, POD_ANNOTATIONS, SERVER_NAME,
+    TRUST,
+};
 
 mod environment;
+mod password;
 mod spread;
 #[cfg(test)]
 mod tests;
@@ -77,6 +81,7 @@ fn spec(cluster: &DesiredCluster, agent_image: &str) -> PodSpec {
         pod.security_context.get_or_insert_default().run_as_non_root = non_root.or(Some(false));
     }
     spread::add(cluster, &mut pod);
+    password::add(cluster, &mut pod);
     pod
 }
 
@@ -152,6 +157,12 @@ fn agent(cluster: &DesiredCluster, image: &str) -> Container {
         // The digest is empty without an operator, because nothing rotates the CA.
         env.extend((!trust.is_empty()).then(|| value(TRUST, trust)));
         env.extend(optional(cluster));
+        env.extend(
+            cluster
+                .login
+                .ignores_certificates
+                .then(|| value(IGNORE_CLIENT_CERTIFICATES, "true")),
+        );
         mounts.push(mount(TLS_VOLUME, TLS_DIR, Some(true)));
     }
     Container {

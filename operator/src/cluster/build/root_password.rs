@@ -5,10 +5,9 @@ use muster_api::crd::users::SecretEntry;
 use rand::distr::{Alphanumeric, SampleString};
 
 use super::data_metadata;
-use crate::cluster::spec::ValidSpec;
+use crate::cluster::spec::{PASSWORD_KEY as KEY, ValidSpec};
 
-/// The keys of a `kubernetes.io/basic-auth` Secret.
-const KEY: &str = "password";
+/// The other key of a `kubernetes.io/basic-auth` Secret.
 const USER: &str = "username";
 
 /// 32 alphanumeric characters give 190 bits.
@@ -16,15 +15,6 @@ const LENGTH: usize = 32;
 
 /// bcrypt, with which etcd hashes passwords, takes no more bytes.
 pub(crate) const LONGEST: usize = 72;
-
-/// The entry from which the pods get the root password.
-pub(crate) fn source(cluster: &ValidSpec) -> SecretEntry {
-    let own = || SecretEntry {
-        name: cluster.names.root_password(),
-        key: KEY.to_owned(),
-    };
-    cluster.pods.root_password.clone().unwrap_or_else(own)
-}
 
 /// Whether the Secret has a password that agents can use.
 pub(crate) fn is_in(secret: &Secret) -> bool {

@@ -18,6 +18,7 @@ use muster_api::protocol::workload::AuthWish;
 use muster_api::values::version::{DEFAULT_REPOSITORY, Version};
 use serde::Serialize;
 
+use self::auth::{PodLogin, PresentPods};
 use self::downgrade::VersionPlan;
 pub(crate) use self::existing::{ExistingData, ResolvedSpec};
 use self::tls::{SwitchInput, TransportPlan};
@@ -71,6 +72,8 @@ pub(crate) struct DesiredCluster {
     pub(crate) is_open: bool,
     /// Whether the key that signs login tokens exists, or has existed.
     pub(crate) signs_tokens: bool,
+    /// How new pods log in.
+    pub(crate) login: PodLogin,
     /// What the agents are asked to do about authentication.
     pub(crate) auth_wish: AuthWish,
     /// Why there is no password for etcd's root user.
@@ -123,6 +126,8 @@ struct PodPlan<'a> {
     trust: Option<&'a str>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     tls_optional: bool,
+    #[serde(flatten)]
+    login: &'a PodLogin,
 }
 
 impl DesiredCluster {
@@ -136,12 +141,16 @@ impl DesiredCluster {
         defaults: PodDefaults<'_>,
     ) -> Self {
         let certificates = prerequisites.certificates;
+        let present = PresentPods::of(observed, existing.reached);
         let input = SwitchInput {
+            has_password: present.as_ref().is_some_and(PresentPods::have_password),
             spec: &spec,
             reached: existing.reached,
             certificates: certificates.as_ref(),
         };
-        let switch = tls::plan(&input, observed, published);
+        let mut switch = tls::plan(&input, observed, published);
+        let auth = auth::plan(&spec, existing.reached, switch.pods, present.as_ref(), published);
+        switch.waits = switch.waits.or(auth.waits);
         let trust = certificates.as_ref().map(|state| state.trust.clone());
         let trust = trust.or_else(|| certificates::trusted_by_template(observed));
         let is_upstream = observed.cluster.spec.image.is_none() && observed.cluster.spec.repository.is_none();
@@ -159,7 +168,8 @@ impl DesiredCluster {
             trust: trust.filter(|_| switch.pods.has_tls()),
             is_open: auth::is_open(&spec, &switch, observed, published),
             signs_tokens: prerequisites.signs_tokens,
-            auth_wish: auth::request(&spec, existing.reached, switch.pods, published),
+            login: auth.login,
+            auth_wish: auth.wish,
             root_problem: prerequisites.root_problem,
             client_problem: prerequisites.client_problem,
             user_state: prerequisites.user_state,
@@ -193,6 +203,7 @@ impl DesiredCluster {
             trust: spec.transport.has_tls().then(String::new),
             is_open: spec.transport != Transport::Tls,
             signs_tokens: false,
+            login: PodLogin::default(),
             auth_wish: AuthWish::Nothing,
             root_problem: None,
             client_problem: None,
@@ -272,6 +283,7 @@ impl DesiredCluster {
             options: &self.spec.pods,
             trust: self.trust.as_deref(),
             tls_optional: self.tls_is_optional(),
+            login: &self.login,
         }
     }
 }

@@ -150,6 +150,8 @@ pub(crate) struct TransportPlan {
 pub(super) struct SwitchInput<'a> {
     pub(super) spec: &'a ValidSpec,
     pub(super) reached: MemberTransport,
+    /// Whether the agents can log in with root's password.
+    pub(super) has_password: bool,
     pub(super) certificates: Option<&'a CertificateState>,
 }
 
@@ -253,14 +255,14 @@ impl Switch<'_> {
         if self.annotation.is_none() && way == PeerListener::Plain {
             return None;
         }
-        if !self.wanted.has_tls() && self.auth_enabled != Some(false) {
+        if !self.wanted.has_tls() && self.auth_enabled != Some(false) && !self.input.has_password {
             let next = match (self.auth_enabled, self.input.spec.auth) {
-                (Some(_), None) => "set spec.auth to {enabled: false}, or disable it with etcdctl",
+                (Some(_), None) => "set spec.auth.enabled to true to give them the root password, or to false",
+                (_, Some(true)) => "they get the root password first",
                 _ => "waiting for an agent to confirm that it is disabled",
             };
             return Some(format!(
-                "etcd authentication must be disabled before TLS, because agents authenticate with certificates: \
-                 {next}."
+                "Without TLS, etcd's authentication would lock the agents out: {next}."
             ));
         }
         if self.members.is_empty() {

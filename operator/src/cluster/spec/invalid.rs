@@ -150,10 +150,9 @@ pub(crate) enum Invalid {
          {{mode: Disabled}}"
     )]
     UnknownTransport,
-    /// Authentication is enabled without mandatory TLS. etcd identifies agents by their client certificates.
+    /// etcd would ask its clients for neither a certificate nor a password.
     #[error(
-        "spec.auth.enabled requires TLS for all clients: set it to false, or set spec.tls to a mode other than \
-         Disabled, without plaintextClients"
+        "spec.tls.clientCertificates: Ignored requires authentication: set spec.auth.enabled to true, or remove clientCertificates"
     )]
     Auth,
     /// The EtcdCluster has no name, namespace or UID yet.

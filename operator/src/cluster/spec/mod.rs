@@ -50,6 +50,9 @@ mod tests;
 mod tls;
 pub(crate) mod users;
 
+/// The key of the root password in the cluster's own Secret.
+pub(crate) const PASSWORD_KEY: &str = "password";
+
 /// What an EtcdCluster asks for, validated and with defaults filled in.
 #[derive(Debug, Clone)]
 pub(crate) struct ValidSpec {
@@ -93,6 +96,8 @@ pub(crate) struct ValidSpec {
     pub(crate) tls: Option<TlsPlan>,
     /// Whether etcd's authentication is to be enabled; `None` leaves it unchanged.
     pub(crate) auth: Option<bool>,
+    /// Whether etcd is to ask its TLS clients for no certificate; `None` leaves that unchanged.
+    pub(crate) ignores_certificates: Option<bool>,
     pub(crate) users: Vec<users::CheckedUser>,
     /// The transport that the pods use once any switch to or from TLS is complete.
     pub(crate) transport: Transport,
@@ -213,7 +218,8 @@ pub(crate) fn validate(cluster: &EtcdCluster, spec: &EtcdClusterSpec) -> Result<
         max_unavailable: budget.and_then(|budget| budget.max_unavailable).unwrap_or(1),
         network,
         tls: tls::plan(cluster, spec)?,
-        auth: tls::auth(spec, transport)?,
+        auth: tls::auth(spec)?,
+        ignores_certificates: tls::ignores_certificates(cluster),
         users: users::check(cluster, spec),
         transport,
         defragmentation: defragmentation(spec)?,
@@ -290,6 +296,15 @@ impl ValidSpec {
         } else {
             digest(&(certificates, &self.inherited))
         }
+    }
+
+    /// The entry from which the pods get the root password.
+    pub(crate) fn password_source(&self) -> SecretEntry {
+        let own = || SecretEntry {
+            name: self.names.root_password(),
+            key: PASSWORD_KEY.to_owned(),
+        };
+        self.pods.root_password.clone().unwrap_or_else(own)
     }
 
     /// What the PVCs inherit.

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{Container, EnvVar, Volume};
-use muster_api::crd::auth::Auth;
 use muster_api::crd::defragmentation::DefragmentationMode;
 use muster_api::crd::tls::{Tls, TlsError};
 use serde_json::json;
@@ -112,12 +111,8 @@ fn what_can_never_work_is_refused() {
         check(|spec| spec.tls = Some(short)).unwrap_err(),
         Invalid::Tls(TlsError::Duration("1m".into()))
     );
-    // A cluster that was created without TLS does not say so in its spec.
-    let auth = Some(Auth {
-        enabled: true,
-        root_password_from: None,
-    });
-    assert_eq!(check(|spec| spec.auth = auth).unwrap_err(), Invalid::Auth);
+    let open = serde_json::from_value(json!({ "clientCertificates": "Ignored" })).unwrap();
+    assert_eq!(check(|spec| spec.tls = Some(open)).unwrap_err(), Invalid::Auth);
 }
 
 #[test]

@@ -3,9 +3,8 @@
 use kube::ResourceExt;
 use muster_api::EtcdClusterSpec;
 use muster_api::crd::cluster::EtcdCluster;
-use muster_api::crd::tls::{SecretNames, TlsError, TlsMode};
+use muster_api::crd::tls::{SecretNames, Tls, TlsError, TlsMode};
 use muster_api::protocol::names::{Certificate, Names, RENEW_AUTHORITY};
-use muster_api::protocol::transport::Transport;
 
 use super::Invalid;
 use crate::pki::settings::{CertificateMaker, TlsPlan};
@@ -13,12 +12,19 @@ use crate::pki::settings::{CertificateMaker, TlsPlan};
 /// Returns `spec.auth.enabled`, if it is set.
 ///
 /// # Errors
-/// Authentication is enabled without mandatory TLS, so some clients and agents would have no certificate.
-pub(super) fn auth(spec: &EtcdClusterSpec, transport: Transport) -> Result<Option<bool>, Invalid> {
-    match spec.auth.as_ref().map(|auth| auth.enabled) {
-        Some(true) if transport != Transport::Tls => Err(Invalid::Auth),
-        wanted => Ok(wanted),
+/// etcd would ask its clients for neither a certificate nor a password.
+pub(super) fn auth(spec: &EtcdClusterSpec) -> Result<Option<bool>, Invalid> {
+    let wanted = spec.auth.as_ref().map(|auth| auth.enabled);
+    if wanted != Some(true) && spec.tls.as_ref().is_some_and(Tls::ignores_client_certificates) {
+        return Err(Invalid::Auth);
     }
+    Ok(wanted)
+}
+
+/// Whether etcd is to ask its TLS clients for no certificate; `None` if the EtcdCluster has no TLS settings of its own.
+pub(super) fn ignores_certificates(cluster: &EtcdCluster) -> Option<bool> {
+    let tls = cluster.spec.tls.as_ref().filter(|tls| tls.mode != TlsMode::Disabled);
+    tls.map(Tls::ignores_client_certificates)
 }
 
 /// The Secrets that Muster or cert-manager writes for the cluster itself.

@@ -129,6 +129,10 @@ fn plan(user: &User, spec: &EtcdClusterSpec, names: &Names) -> Result<UserPlan, 
     if !user.permissions.is_empty() && !spec.auth.as_ref().is_some_and(|auth| auth.enabled) {
         return Err("permissions require authentication: set spec.auth.enabled to true".into());
     }
+    let has_password = user.authentication == Some(Authentication::Password) || user.password_from.is_some();
+    if !has_password && tls.ignores_client_certificates() {
+        return Err("authentication must be Password, because etcd ignores client certificates".into());
+    }
     let additions = user.secret.clone().unwrap_or_default();
     check_additions(&additions, names)?;
     let lasting = Tls {
@@ -137,7 +141,7 @@ fn plan(user: &User, spec: &EtcdClusterSpec, names: &Names) -> Result<UserPlan, 
         ..Tls::default()
     };
     Ok(UserPlan {
-        has_password: user.authentication == Some(Authentication::Password) || user.password_from.is_some(),
+        has_password,
         password_from: user.password_from.clone(),
         additions,
         life: lasting

@@ -78,6 +78,7 @@ impl UserInput<'_> {
         let maker = self.desired.spec.tls.as_ref().map(|tls| &tls.maker);
         let message = match (matches!(maker, Some(CertificateMaker::Person(_))), plan.has_password) {
             (false, _) => "",
+            _ if self.desired.login.ignores_certificates => "",
             (true, false) => "In TLS mode Secrets, you issue the certificate, with the user's name as its common name.",
             (true, true) => "In TLS mode Secrets, you issue the certificate, without a common name.",
         };

@@ -2,8 +2,6 @@
 //! a Role of its own making, somebody with its token could have another account do what the other policies refuse to
 //! the operator.
 
-use std::sync::Arc;
-
 use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicy;
 use k8s_openapi::api::rbac::v1::PolicyRule;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -14,6 +12,7 @@ use super::{list, policy, validation, writes};
 use crate::cli::AGENT_IMAGE;
 use crate::cluster::build;
 use crate::cluster::desired::DesiredCluster;
+use crate::k8s::rbac::rule;
 
 const GROUP: &str = "rbac.authorization.k8s.io";
 /// The name of the cluster whose Role is the model. Each name in its rules begins with it.
@@ -23,9 +22,13 @@ const MODEL: &str = "model";
 pub(super) fn of_roles() -> anyhow::Result<ValidatingAdmissionPolicy> {
     let mut model = DesiredCluster::standalone(MODEL, &EtcdClusterSpec::of_size(1), AGENT_IMAGE)?;
     model.spec.owner = Some(OwnerReference::default());
-    Arc::make_mut(&mut model.user_state).digest = Some(String::new());
     let rules = build::dependents(&model).role.rules.unwrap_or_default();
-    let known: Vec<String> = rules.iter().map(|rule| format!("({})", within(rule))).collect();
+    let mut known: Vec<String> = rules.iter().map(|rule| format!("({})", within(rule))).collect();
+    // The Secret with the root password can have any name. The operator can read that itself, and mount it.
+    let secret = within(&rule("", &["secrets"], &["get"], &[]));
+    known.push(format!(
+        "({secret} && has(it.resourceNames) && it.resourceNames.size() == 1)"
+    ));
     let rules = format!("!has(object.rules) || object.rules.all(it, {})", known.join(" || "));
     let ours = validation(
         format!("{} && ({rules})", is_agents()),

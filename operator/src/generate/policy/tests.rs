@@ -188,7 +188,7 @@ fn no_role_gives_more_than_agents_have() {
     for (path, value) in [
         ("/rules", rule("statefulsets", &["create"], json!(["db"]))),
         ("/rules", rule("pods", &["get", "list"], json!(["db-0"]))),
-        ("/rules", rule("secrets", &["get"], json!(["db"]))),
+        ("/rules", rule("secrets", &["get"], json!([]))),
         // All of the namespace, and those of somebody else.
         ("/rules", rule("configmaps", &["update"], json!([]))),
         ("/rules", rule("configmaps", &["update"], json!(["db-birth", "shop"]))),

@@ -29,6 +29,8 @@ pub enum RestartPurpose {
     Defragmentation,
     /// Loading a renewed CA certificate, before the earlier one expires.
     RenewedCa,
+    /// Admitting clients without a certificate, now that authentication is enabled.
+    PasswordOnly,
 }
 
 /// The stage of a [`PlannedRestart`].

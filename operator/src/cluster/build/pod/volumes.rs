@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{
 };
 use muster_api::protocol::names::{CLAIM_TEMPLATE, Certificate, ROOT_PASSWORD, TLS_VOLUME, TOKEN_KEY};
 
-use crate::cluster::build::{root_password, token_key};
+use crate::cluster::build::token_key;
 use crate::cluster::desired::DesiredCluster;
 use crate::k8s::container::{empty_dir, field_selector, file};
 use crate::pki::key;
@@ -22,7 +22,7 @@ pub(super) fn volumes(cluster: &DesiredCluster) -> Vec<Volume> {
     volumes
 }
 
-fn projected(name: &str, sources: Vec<VolumeProjection>) -> Volume {
+pub(super) fn projected(name: &str, sources: Vec<VolumeProjection>) -> Volume {
     Volume {
         name: name.into(),
         projected: Some(ProjectedVolumeSource {
@@ -50,14 +50,14 @@ fn certificates(cluster: &DesiredCluster) -> Vec<VolumeProjection> {
     }
     if cluster.spec.owner.is_some() {
         // Optional, because the Secret may be created while the pod runs.
-        let password = root_password::source(&cluster.spec);
+        let password = cluster.spec.password_source();
         let files = vec![file(&password.key, ROOT_PASSWORD)];
         sources.push(secret(password.name, files, Some(true)));
     }
     sources
 }
 
-fn secret(name: String, files: Vec<KeyToPath>, optional: Option<bool>) -> VolumeProjection {
+pub(super) fn secret(name: String, files: Vec<KeyToPath>, optional: Option<bool>) -> VolumeProjection {
     let items = Some(files);
     VolumeProjection {
         secret: Some(SecretProjection { name, items, optional }),

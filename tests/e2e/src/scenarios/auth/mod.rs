@@ -3,6 +3,7 @@
 mod applications;
 mod authentication;
 mod login_token;
+mod password_tls;
 mod provided_passwords;
 mod users;
 
@@ -17,4 +18,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     applications::sick_member::SCENARIOS,
     authentication::SCENARIOS,
     provided_passwords::SCENARIOS,
+    password_tls::SCENARIOS,
 ];

@@ -40,7 +40,7 @@ const EDITS: [(&str, &str); 5] = [
 ];
 
 async fn deleted_objects(cx: &Ctx) -> Result<()> {
-    let demo = cx.cluster("demo");
+    let demo = cx.cluster("demo").with_tls();
     demo.create(3).await?;
     let before = content(cx).await?;
 

@@ -67,6 +67,8 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     helm::SCENARIOS,
     etcd_chart::first_install::SCENARIOS,
     etcd_chart::edited_password::SCENARIOS,
+    etcd_chart::password_tls::SCENARIOS,
+    etcd_chart::policy::SCENARIOS,
     etcd_chart::rebuild::SCENARIOS,
     etcd_chart::SCENARIOS,
     chart_certificates::SCENARIOS,

@@ -35,7 +35,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
 /// Time for a node to act on a changed policy.
 const NOTICED: std::time::Duration = secs(20);
 
-async fn enforce(cx: &Ctx) -> Result<()> {
+pub(super) async fn enforce(cx: &Ctx) -> Result<()> {
     cx.step("NetworkPolicies are enforced from now on");
     Bed::find()?.call(&["policies", "up"]).await?;
     cx.at_end("policies down", async {
@@ -50,6 +50,10 @@ async fn network_policy(cx: &Ctx) -> Result<()> {
     let (demo, other) = (cx.cluster("demo").without_tls(), cx.cluster("other").without_tls());
     demo.create(1).await?;
     other.create(1).await?;
+    let unasked = cx.kubectl.get("networkpolicy/demo-members").await?;
+    ensure!(unasked.is_none(), "an open cluster admits everybody unasked");
+    let everybody = json!([{ "namespaceSelector": {} }, { "ipBlock": { "cidr": "0.0.0.0/0" } }]);
+    set(cx, json!({ "clientsFrom": everybody })).await?;
     reached(
         &demo,
         &[(2379, true), (2381, true), (2382, true), (2380, false), (2383, false)],
@@ -85,8 +89,18 @@ async fn network_policy(cx: &Ctx) -> Result<()> {
     let left = cx.kubectl.get("networkpolicy/demo-members").await?;
     ensure!(left.is_none(), "{left:?}");
     cx.step("spec.network.policy: Enabled");
-    set(cx, json!({ "policy": "Enabled" })).await?;
-    reached(&demo, &[(2379, true), (2380, false)]).await
+    set(cx, json!({ "policy": "Enabled", "clientsFrom": everybody })).await?;
+    reached(&demo, &[(2379, true), (2380, false)]).await?;
+    cx.step("a policy that exists stays without clientsFrom");
+    set(cx, json!({ "clientsFrom": null })).await?;
+    cx.kubectl
+        .run_line("wait --for=condition=Ready etcdcluster demo --timeout=30s")
+        .await?;
+    cx.kubectl
+        .get("networkpolicy/demo-members")
+        .await?
+        .context("it is gone")
+        .map(drop)
 }
 
 /// A cluster with every port that a member can have: its own pods reach them, and outsiders do not.
@@ -94,12 +108,13 @@ async fn with_tls(cx: &Ctx) -> Result<()> {
     let secure = cx.cluster("secure").with_tls();
     let mut manifest = secure.manifest(1);
     manifest["spec"]["tls"] = json!({ "mode": "Auto", "plaintextClients": "Accepted" });
+    manifest["spec"]["network"] = json!({ "metricsFrom": [{ "ipBlock": { "cidr": "0.0.0.0/0" } }] });
     cx.step("kubectl apply secure, with TLS and without");
     cx.kubectl.apply(&manifest).await?;
     secure.converged(1, secs(90)).await?;
     secure.scale(3, By::Scale).await?;
     reached(&secure, &[(2379, true), (2380, false), (2384, false), (2385, false)]).await?;
-    set_on(&secure, json!({ "policy": "Disabled" })).await?;
+    set_on(&secure, json!({ "policy": "Disabled", "metricsFrom": null })).await?;
     reached(&secure, &[(2380, true), (2384, true), (2385, true)]).await
 }
 
@@ -138,7 +153,7 @@ async fn set_on(cluster: &Cluster<'_>, network: Value) -> Result<()> {
 }
 
 /// Waits until a client that is not a pod reaches exactly the ports that should be open.
-async fn reached(cluster: &Cluster<'_>, ports: &[(u16, bool)]) -> Result<()> {
+pub(super) async fn reached(cluster: &Cluster<'_>, ports: &[(u16, bool)]) -> Result<()> {
     let host = cluster.pod(0).await?.ip.context("no address")?;
     until("the policy to be enforced", NOTICED, async || {
         for (port, open) in ports {

@@ -50,7 +50,7 @@ impl World {
         let dir = tempfile::tempdir().unwrap();
         write_credentials(dir.path());
         let certificates = Certificates::of_folder("127.0.0.1", dir.path());
-        let flags = client_auth::prepare(&certificates, dir.path(), &[], None).unwrap();
+        let flags = client_auth::prepare(&certificates, dir.path(), &[], None, false).unwrap();
         let etcd = LocalEtcd::builder(programs())
             .tls(dir.path().join("server"))
             .flags(flags);
@@ -69,7 +69,7 @@ impl World {
 
     /// Replaces etcd with one that has only the data of a snapshot.
     pub(super) async fn restore(&mut self, snapshot: &str) {
-        let flags = client_auth::prepare(&self.certificates, self.dir.path(), &[], self.own_token_key);
+        let flags = client_auth::prepare(&self.certificates, self.dir.path(), &[], self.own_token_key, true);
         self.etcd.set_flags(flags.unwrap());
         self.etcd.reset(&self.dir.path().join(snapshot)).await;
     }

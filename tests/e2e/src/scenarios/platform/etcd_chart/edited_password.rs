@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 
-use super::first_install::{READ_PASSWORD, shell};
+use super::first_install::{READ_PASSWORD, UNINSTALL, shell};
 use crate::ctx::Ctx;
 use crate::helm::first_offer;
 use crate::scenario::{Scenario, Tool, scenario};
@@ -13,6 +13,7 @@ use crate::wait::{secs, until};
 pub(crate) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-password-edited", "no upgrade brings back a password that was changed in the Secret, and doctor calls no member stuck meanwhile", with_helm_4).needs(&[Tool::Helm, Tool::CertManager]).within(600),
     scenario!(Hard, "chart-password-edited-helm3", "the same with Helm 3", with_helm_3).needs(&[Tool::Helm3, Tool::CertManager]).within(600),
+    scenario!(Hard, "chart-password-rewritten", "no upgrade or install overwrites a Secret that was re-created or applied server-side, and the chart still changes its own", rewritten).needs(&[Tool::Helm, Tool::CertManager]).within(600),
 ];
 
 const UPGRADE: &str =
@@ -60,4 +61,45 @@ async fn run(cx: &Ctx, major: &str) -> Result<()> {
     ensure!(blamed.is_empty(), "{blamed:?}");
     cluster.converged(3, secs(30)).await?;
     cluster.check_data("before").await
+}
+
+async fn rewritten(cx: &Ctx) -> Result<()> {
+    let shell = shell(cx, "4").await?;
+    let install = "helm install etcd deploy/etcd-chart --wait --set replicaCount=1,auth.rbac.rootPassword=first";
+    shell.run(install).await?;
+    let cluster = cx.cluster("etcd").without_tls();
+    cluster.with_password("first").put_data("before").await?;
+    let reaches_etcd = async |password: &'static str| {
+        shell
+            .run(&format!("kubectl annotate pod etcd-0 --overwrite touched={password}"))
+            .await?;
+        let cluster = cluster.with_password(password);
+        until("the new password", secs(150), async || cluster.client().await.map(drop)).await?;
+        cluster.check_data("before").await
+    };
+    shell.run(&format!("{UPGRADE},auth.rbac.rootPassword=second")).await?;
+    reaches_etcd("second").await?;
+
+    let create = "kubectl create secret generic etcd --from-literal=etcd-root-password";
+    for (password, rewrite) in [
+        (
+            "third",
+            format!("{create}=third --dry-run=client -o yaml | kubectl apply --server-side --force-conflicts -f -"),
+        ),
+        ("fourth", format!("kubectl delete secret etcd && {create}=fourth")),
+    ] {
+        shell.run(&rewrite).await?;
+        reaches_etcd(password).await?;
+        let refusal = shell.refusal(UPGRADE).await?.to_string();
+        ensure!(refusal.contains("would overwrite"), "{refusal}");
+    }
+
+    cx.step("a rebuild has today's Secret, last year's values and no birth record");
+    shell
+        .run(&format!("{UNINSTALL} && kubectl delete configmap etcd-birth"))
+        .await?;
+    let offer = first_offer(&shell.refusal(install).await?)?;
+    ensure!(offer == "--set auth.rbac.existingSecret=etcd", "{offer}");
+    shell.run(&format!("{install} {offer}")).await?;
+    reaches_etcd("fourth").await
 }

@@ -14,6 +14,8 @@ mod other_tools;
 mod outages;
 mod password;
 mod password_in_force;
+pub(super) mod password_tls;
+pub(super) mod policy;
 pub(super) mod rebuild;
 mod release;
 mod repeated_restores;
@@ -73,7 +75,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-password-renamed", "a new password in a new Secret is refused until that has the previous one too", password::renamed).needs(&[Tool::Helm, Tool::Versitygw]).within(600),
     scenario!(Main, "chart-password-first", "a new cluster never answers a client without the password", password_in_force::from_the_start).needs(&[Tool::Helm]).every_version().per_commit(&[Variant::Default]),
     scenario!(Hard, "chart-password-unusable", "a new cluster waits for a usable password, and an Event says why", password_in_force::unusable_at_first).needs(&[Tool::Helm]),
-    scenario!(Hard, "chart-password-open", "an open cluster that gets an unusable password serves and warns, and helm test fails", password_in_force::unusable_later).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-password-open", "the check refuses an unusable password for an open cluster; without it, the cluster warns, and helm test fails", password_in_force::unusable_later).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-password-kept", "the chart's own Secret stays when existingSecret names it", password_in_force::own_secret).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-password-parent", "a parent changes the password together with the pods, in the same Secret and in a new one", password_in_force::changed_by_parent).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-partition", "a leftover partition does not swallow a password", password_in_force::leftover_partition).needs(&[Tool::Helm]),

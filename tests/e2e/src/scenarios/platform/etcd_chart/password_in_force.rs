@@ -52,8 +52,12 @@ pub(super) async fn unusable_later(cx: &Ctx) -> Result<()> {
     let mut release = Release::new(cx, &[]).await?;
     release.install_one().await?;
     secret(cx, "root", &json!({ "etcd-root-password": "x".repeat(TOO_LONG) })).await?;
+    let values = "etcd.auth.rbac.create=true,etcd.auth.rbac.existingSecret=root";
+    let upgraded = release.helm("upgrade", values, false).await;
+    release.was_refused(upgraded, "more than 72 bytes").await?;
+    // The check cannot see a Secret that comes with the release, as if it were skipped.
     release
-        .upgrade("etcd.auth.rbac.create=true,etcd.auth.rbac.existingSecret=root", 1)
+        .upgrade(&format!("{values},etcd.upgradeCheck.override=true"), 1)
         .await?;
     release.helm.run("test", &[]).await.err().context("helm test passes")?;
     logs(cx, "shop-etcd-test-auth", "serves clients that have no password").await?;
@@ -109,7 +113,9 @@ pub(super) async fn moved_and_rolled_back(cx: &Ctx) -> Result<()> {
     let moved = "etcd.auth.rbac.rootPassword=,etcd.auth.rbac.existingSecret=root";
     secret(cx, "root", &json!({ "etcd-root-password": "" })).await?;
     let upgraded = release.helm("upgrade", moved, false).await;
-    release.was_refused(upgraded, "has an empty root password").await?;
+    release
+        .was_refused(upgraded, "has no text under the root password")
+        .await?;
     secret(cx, "root", &json!({ "etcd-root-password": "first-secret" })).await?;
     release.helm("upgrade", moved, true).await?;
     release.helm.run("rollback", &["1", "--wait"]).await?;
