@@ -74,8 +74,11 @@ async fn rewritten(cx: &Ctx) -> Result<()> {
             .run(&format!("kubectl annotate pod etcd-0 --overwrite touched={password}"))
             .await?;
         let cluster = cluster.with_password(password);
-        until("the new password", secs(150), async || cluster.client().await.map(drop)).await?;
-        cluster.check_data("before").await
+        until("the new password", secs(150), async || {
+            cluster.client().await?;
+            cluster.check_data("before").await
+        })
+        .await
     };
     shell.run(&format!("{UPGRADE},auth.rbac.rootPassword=second")).await?;
     reaches_etcd("second").await?;
