@@ -73,7 +73,7 @@ impl UpgradeCheck {
         } else {
             found
         };
-        let loses_policy = self.change.drops_policy && read::has_open_policy(client, names).await?;
+        let loses_policy = self.change.drops_policy && read::has_unseen_policy(client, names).await?;
         Ok(Found {
             lockout,
             loses_policy,

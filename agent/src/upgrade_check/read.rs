@@ -71,15 +71,19 @@ pub(super) async fn cluster(client: &Client, names: &Names) -> anyhow::Result<Fo
     Ok(found)
 }
 
-/// Whether the cluster's own NetworkPolicy exists, and admits all clients.
+/// Whether the cluster's own NetworkPolicy admits all clients, and the chart could not look it up. Helm itself lets the chart keep the
+/// policy, so it deletes one only in a rollback, which returns to a revision that has worked without it.
 ///
 /// # Errors
 /// The request failed.
-pub(super) async fn has_open_policy(client: &Client, names: &Names) -> kube::Result<bool> {
+pub(super) async fn has_unseen_policy(client: &Client, names: &Names) -> kube::Result<bool> {
     let policy = get::<NetworkPolicy>(client, &names.network_policy()).await?;
     let Some(policy) = policy.filter(|policy| policy.labels().get(CLUSTER_LABEL) == Some(&names.to_string())) else {
         return Ok(false);
     };
+    if policy.annotations().contains_key(RELEASE_NAME) {
+        return Ok(false);
+    }
     let mut rules = policy.data["spec"]["ingress"].as_array().into_iter().flatten();
     Ok(rules.any(|rule| rule["from"].is_null() && rule["ports"][0]["port"] == CLIENT_PORT))
 }

@@ -133,7 +133,16 @@ pub(super) async fn under_argocd(cx: &Ctx) -> Result<()> {
     })
     .await?;
     is_open(&cluster, "0.6.0").await?;
-    argocd.sync(&with_choice(values(cx))).await?;
+    let mut chosen = with_choice(values(cx));
+    ensure!(
+        argocd.sync(&chosen).await.is_err(),
+        "the sync has deleted the NetworkPolicy"
+    );
+    let log = cx.kubectl.run_line("logs job/shop-etcd-check").await?;
+    ensure!(log.contains("set networkPolicy.allowExternal=true"), "{log}");
+    chosen["networkPolicy"] = json!({ "allowExternal": true });
+    argocd.sync(&chosen).await?;
+    cx.kubectl.run_line("get networkpolicy shop-etcd-members").await?;
     is_open(&cluster, env!("CARGO_PKG_VERSION")).await?;
     use_chart(&earlier).await?;
     argocd.sync(&values(cx)).await?;

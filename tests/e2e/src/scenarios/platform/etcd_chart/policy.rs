@@ -1,6 +1,6 @@
 //! An open release in a namespace that denies all traffic by default, with NetworkPolicies enforced.
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use serde_json::json;
 
 use super::release::{FLAG, Release};
@@ -43,7 +43,12 @@ async fn run(cx: &Ctx) -> Result<()> {
         .await?;
     release.helm("upgrade", "", true).await?;
     reached(&cluster, &[(2379, true), (2380, false)]).await?;
-    refused_without_lookup(&release).await?;
+
+    cx.step("a rollback returns to the revision without a policy");
+    for (revision, has_access) in [("1", false), ("4", true)] {
+        release.helm.run("rollback", &[revision]).await?;
+        reached(&cluster, &[(2379, has_access)]).await?;
+    }
 
     cx.step("only labelled namespaces have access");
     let chosen = "etcd.networkPolicy.allowExternal=false,etcd.networkPolicy.ingressNSMatchLabels.team=shop";
@@ -67,20 +72,4 @@ async fn run(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await
-}
-
-/// The first revision has no policy, as a manifest from Argo CD has none. Its hook refuses to delete the present one.
-async fn refused_without_lookup(release: &Release<'_>) -> Result<()> {
-    let rolled_back = release.helm.run("rollback", &["1"]).await;
-    release
-        .was_refused(rolled_back, "networkPolicy.allowExternal=true")
-        .await?;
-    let kept = release
-        .cluster
-        .cx
-        .kubectl
-        .get("networkpolicy/shop-etcd-members")
-        .await?;
-    kept.context("the policy is gone")?;
-    release.helm.run("rollback", &["4"]).await
 }
