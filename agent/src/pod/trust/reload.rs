@@ -28,7 +28,7 @@ pub(crate) enum Reload {
     MountedLate,
     /// It has never served with its CAs, and others are mounted that verify the certificates.
     Corrected,
-    /// It would trust one of its CAs for longer, and lose none. A CA with a new key is another CA.
+    /// It would trust one of its CAs for longer. A CA with a new key is another CA.
     Renewed,
 }
 
@@ -75,17 +75,15 @@ fn has_changed(files: &Files) -> bool {
 }
 
 fn is_renewed(files: &Files, now: Duration) -> bool {
-    let mut is_renewed = false;
     for files in LOADED.map(|certificate| files.of(certificate)) {
         let mounted = expiries(&files.bundle, now);
         for (ca, loaded_until) in expiries(files.loaded.as_deref().unwrap_or_default(), now) {
-            match mounted.get(&ca) {
-                Some(until) if *until >= loaded_until => is_renewed |= *until > loaded_until,
-                _ => return false,
+            if mounted.get(&ca).is_some_and(|until| *until > loaded_until) {
+                return true;
             }
         }
     }
-    is_renewed
+    false
 }
 
 /// The last expiry of each CA that is valid `now` in a PEM bundle, by its name and public key.

@@ -161,7 +161,7 @@ fn etcd_restarts_only_for_cas_that_it_can_use_and_needs() {
         ("shortened", serves, &own, &shortened, None),
         ("a new key", serves, &own, &other, None),
         ("a further CA", serves, &own, &with_other, None),
-        ("renewed, but another CA is dropped", serves, &with_other, &renewed, None),
+        ("renewed, but another CA is dropped", serves, &with_other, &renewed, Some(Renewed)),
         ("renewed, but damaged", serves, &own, &joined, None),
         ("its open connections still work", serves, &other, &own, None),
         ("unchanged", never_served, &own, &own, None),
