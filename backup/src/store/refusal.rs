@@ -49,7 +49,10 @@ const HINTS: [(&str, &str); 21] = [
         "the address does not speak TLS: start the endpoint with http:// if that is intended",
     ),
     ("UnknownIssuer", UNKNOWN_CA),
-    ("CaUsedAsEndEntity", UNKNOWN_CA),
+    (
+        "CaUsedAsEndEntity",
+        "the server's certificate has CA:TRUE, so its issuer cannot vouch for it: put the server's own certificate into the Secret as ca.crt, or into the directory of --settings",
+    ),
     ("BadSignature", UNKNOWN_CA),
     (
         "not valid for name",

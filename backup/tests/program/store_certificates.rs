@@ -139,6 +139,22 @@ async fn each_failed_verification_names_its_cause_and_cure() {
     assert!(!bucket.was_asked());
 }
 
+#[tokio::test]
+async fn a_signed_certificate_that_is_marked_as_a_ca_works_with_the_advice() {
+    let ca = self_signed("-newkey ed25519 -subj /CN=company").await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, ca.certificate.clone() + &ca.key).unwrap();
+    let shown = self_signed(&format!("-newkey ed25519 -CA {} {NAMED}", file.path().display())).await;
+    let bucket = Bucket::start(&[]).await;
+    let port = with_tls(&bucket, &shown).await;
+    let said = refusal(port, &ca.certificate).await;
+    assert!(said.contains("put the server's own certificate"), "{said}");
+
+    let world = bucket::world(&format!("https://s3.test:{port}"));
+    world.set("ca.crt", &(ca.certificate + &shown.certificate));
+    world.run(&["list"]).await.unwrap();
+}
+
 /// rustls cannot serve with such a key.
 #[tokio::test]
 async fn a_store_with_a_p521_key_is_told_so() {
