@@ -34,8 +34,8 @@ impl SnapshotStore {
         };
         // The three builders have the same methods, and no trait for them.
         macro_rules! cloud {
-            ($builder:expr, $key:ident, $wanted:expr, $adjust:expr) => {{
-                let mut settings = StoreSettings::read::<$key>($wanted, secret)?;
+            ($builder:expr, $key:ident, $wanted:expr, $credentials:expr, $adjust:expr) => {{
+                let mut settings = StoreSettings::read::<$key>($wanted, secret, $credentials)?;
                 let connector = StoreConnector::new(&mut settings, secret, patience)?;
                 let adjusted = $adjust(&mut settings)?;
                 let builder = $builder
@@ -55,7 +55,8 @@ impl SnapshotStore {
                 // Objects are deleted one at a time anyway, and not every store has the request for many.
                 let builder = AmazonS3Builder::new().with_disable_bulk_delete(true);
                 let wanted = |name: &str| name.starts_with("AWS_");
-                let (mut builder, chosen) = cloud!(builder, AmazonS3ConfigKey, wanted, |it| adjust_s3(it, url));
+                let keys = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+                let (mut builder, chosen) = cloud!(builder, AmazonS3ConfigKey, wanted, keys, |it| adjust_s3(it, url));
                 if !chosen {
                     without_checksums = Some(below_prefix(builder.clone().build().map(boxed))?);
                     // A bucket with Object Lock rejects writes without a checksum.
@@ -65,12 +66,20 @@ impl SnapshotStore {
             }
             ObjectStoreScheme::GoogleCloudStorage => {
                 let wanted = |name: &str| name.starts_with("GOOGLE_") || name == "SERVICE_ACCOUNT";
-                let (builder, ()) = cloud!(GoogleCloudStorageBuilder::new(), GoogleConfigKey, wanted, unchanged);
+                let keys = "GOOGLE_SERVICE_ACCOUNT_KEY";
+                let (builder, ()) = cloud!(
+                    GoogleCloudStorageBuilder::new(),
+                    GoogleConfigKey,
+                    wanted,
+                    keys,
+                    unchanged
+                );
                 builder.build().map(boxed)
             }
             ObjectStoreScheme::MicrosoftAzure => {
                 let wanted = |name: &str| name.starts_with("AZURE_") || name == "IDENTITY_ENDPOINT";
-                let (builder, ()) = cloud!(MicrosoftAzureBuilder::new(), AzureConfigKey, wanted, unchanged);
+                let keys = "AZURE_STORAGE_ACCOUNT_NAME and AZURE_STORAGE_ACCOUNT_KEY";
+                let (builder, ()) = cloud!(MicrosoftAzureBuilder::new(), AzureConfigKey, wanted, keys, unchanged);
                 builder.build().map(boxed)
             }
             ObjectStoreScheme::Local => {

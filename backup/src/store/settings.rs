@@ -45,6 +45,8 @@ const IDENTITIES: [&str; 4] = [
     "azure_storage_account_key",
     "google_service_account_key",
 ];
+/// The suffixes of the variables by which a cloud gives a pod its identity.
+const WORKLOAD_IDENTITIES: [&str; 3] = ["_token_file", "_uri", "_application_credentials"];
 
 /// One setting. It has no `Debug`, as the value may be secret.
 #[derive(Clone)]
@@ -85,19 +87,32 @@ impl Setting {
 
 impl StoreSettings {
     /// Reads the settings that `Key` knows, from the variables that are `wanted` and from the Secret in `folder`.
+    /// `credentials` names the keys that the store's Secret usually has.
     ///
     /// # Errors
-    /// The folder cannot be read, or a setting cannot work.
+    /// The folder cannot be read, a setting cannot work, or the Secret has only misnamed keys.
     pub(super) fn read<Key: FromStr + AsRef<str>>(
         wanted: impl Fn(&str) -> bool,
         folder: Option<&Path>,
+        credentials: &str,
     ) -> Result<Self, BackupError> {
         let variables = std::env::vars_os()
             .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
             .filter(|(name, _)| wanted(name) || PROXIES.contains(&name.to_ascii_lowercase().as_str()));
         let mut settings = Self(BTreeMap::new());
         settings.add::<Key>(variables.collect(), false)?;
-        settings.add::<Key>(folder.map(files).transpose()?.unwrap_or_default(), true)?;
+        let secret = folder.map(files).transpose()?.unwrap_or_default();
+        // cert-manager's Secret for ca.crt also has a certificate and its key.
+        let names = secret.iter().map(|(name, _)| name.clone());
+        let names: Vec<_> = names.filter(|name| !name.starts_with("tls.")).collect();
+        settings.add::<Key>(secret, true)?;
+        if !names.is_empty() && !settings.may_have_credentials() {
+            return Err(BackupError::setting(format!(
+                "the store's Secret has no setting that this store knows, and {} would be ignored: give it the keys {credentials}, \
+                 or remove those others to use the pod's identity",
+                names.join(", ")
+            )));
+        }
         for (key, setting) in &settings.0 {
             let key = key.as_str();
             if setting.value.is_empty() && (ENDPOINTS.contains(&key) || IDENTITIES.contains(&key)) {
@@ -109,6 +124,15 @@ impl StoreSettings {
         }
         settings.0.retain(|_, setting| !setting.value.is_empty());
         Ok(settings)
+    }
+
+    /// Whether any setting is from the Secret, or the environment has credentials or a workload identity.
+    fn may_have_credentials(&self) -> bool {
+        self.0.iter().any(|(key, setting)| {
+            let is_identity =
+                IDENTITIES.contains(&key.as_str()) || WORKLOAD_IDENTITIES.iter().any(|end| key.ends_with(end));
+            setting.in_secret || is_identity
+        })
     }
 
     fn add<Key: FromStr + AsRef<str>>(

@@ -177,6 +177,28 @@ async fn an_unsupported_option_that_does_no_harm_is_ignored_with_a_warning() {
 }
 
 #[tokio::test]
+async fn a_secret_with_only_misnamed_keys_is_told_the_right_ones() {
+    let bucket = Bucket::start(&[]).await;
+    let mut world = World::with_store("s3://bucket/etcd");
+    for name in ["AWS_ENDPOINT", "AWS_METADATA_ENDPOINT"] {
+        world.export(name, &bucket.url);
+    }
+    world.set("credentials", "[default]\naws_access_key_id = a\n");
+    world.set("config", "[default]\nregion = eu-west-1\n");
+    let said = world.run(&["list", "--patience", "1"]).await.unwrap_err();
+    let names = [
+        "config, credentials would be ignored",
+        "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+    ];
+    assert!(names.iter().all(|names| said.contains(names)), "{said}");
+    assert!(!bucket.was_asked());
+
+    world.export("AWS_ACCESS_KEY_ID", "a");
+    world.export("AWS_SECRET_ACCESS_KEY", "b");
+    world.run(&["list"]).await.unwrap();
+}
+
+#[tokio::test]
 async fn options_of_the_client_are_honoured() {
     let bucket = Bucket::start(&[]).await;
     let mut world = bucket.world();
