@@ -155,8 +155,32 @@ impl LauncherHandle {
         self.send(FromAgent::Restart { plan, manner })
     }
 
-    /// Sends an order that has no method above, because it changes nothing in [`LauncherState`] by itself.
-    pub(crate) fn send(&self, message: FromAgent) -> Result<(), NotConnected> {
+    /// Stops etcd, and then the launcher.
+    pub(crate) fn send_stop(&self) -> Result<(), NotConnected> {
+        self.send(FromAgent::Stop)
+    }
+
+    /// Stops etcd because its member is leaving.
+    pub(crate) fn send_end(&self) -> Result<(), NotConnected> {
+        self.send(FromAgent::End)
+    }
+
+    /// Fails the readiness probe for some seconds, and then until etcd reports ready.
+    pub(crate) fn send_withdraw(&self) -> Result<(), NotConnected> {
+        self.send(FromAgent::Withdraw)
+    }
+
+    /// Lets the pod of this plan's etcd be ready.
+    pub(crate) fn send_admit(&self, plan: u64) -> Result<(), NotConnected> {
+        self.send(FromAgent::Admit { plan })
+    }
+
+    /// Announces the member's removal, after which the container must keep running.
+    pub(crate) fn send_leaving(&self) -> Result<(), NotConnected> {
+        self.send(FromAgent::Leaving)
+    }
+
+    fn send(&self, message: FromAgent) -> Result<(), NotConnected> {
         let link = lock(&self.link);
         link.as_ref()
             .and_then(|link| link.send(message).ok())

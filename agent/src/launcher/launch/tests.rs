@@ -245,7 +245,7 @@ async fn a_stop_order_exits_with_zero() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_with_trap(&agent, "exit 3").await;
-    agent.launcher.send(FromAgent::Stop).unwrap();
+    agent.launcher.send_stop().unwrap();
     assert_eq!(pod.status().await, 0);
     assert_eq!(agent.launcher.state().last_exit.unwrap().code, Some(3));
 }
@@ -255,7 +255,7 @@ async fn the_container_keeps_running_after_the_member_leaves() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_until_exit(&agent, 1).await;
-    agent.launcher.send(FromAgent::Leaving).unwrap();
+    agent.launcher.send_leaving().unwrap();
     pod.exit_with("0");
     wait(&agent, |state| state.phase == LauncherPhase::AwaitingPlan).await;
     assert_eq!(agent.launcher.state().last_exit.unwrap().code, Some(0));
@@ -271,7 +271,7 @@ async fn the_container_exits_if_etcd_fails_while_leaving() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_until_exit(&agent, 1).await;
-    agent.launcher.send(FromAgent::Leaving).unwrap();
+    agent.launcher.send_leaving().unwrap();
     pod.exit_with("7");
     assert_eq!(pod.status().await, 7);
 }
@@ -283,7 +283,7 @@ async fn an_etcd_that_ignores_the_order_is_killed() {
     pod.start_with_trap(&agent, "").await;
     tokio::time::pause();
     let ordered = Instant::now();
-    agent.launcher.send(FromAgent::Stop).unwrap();
+    agent.launcher.send_stop().unwrap();
     // The paused clock advances to the next timer.
     assert_eq!(pod.launcher.await.unwrap().unwrap(), 0);
     assert!(ordered.elapsed() >= STOP_TIMEOUT);
@@ -306,7 +306,7 @@ async fn an_idle_launcher_exits_on_a_stop_order() {
     let pod = Pod::new();
     let agent = pod.agent();
     wait(&agent, |state| state.connected).await;
-    agent.launcher.send(FromAgent::Stop).unwrap();
+    agent.launcher.send_stop().unwrap();
     assert_eq!(pod.status().await, 0);
 }
 
@@ -354,7 +354,7 @@ async fn etcd_survives_an_agent_restart() {
     let state = wait(&agent, |state| state.connected).await;
     assert_eq!(state.phase, running);
     assert_eq!(state.launch_id, Some(LaunchId(HexId(1))));
-    agent.launcher.send(FromAgent::Stop).unwrap();
+    agent.launcher.send_stop().unwrap();
     assert_eq!(pod.status().await, 0);
 }
 

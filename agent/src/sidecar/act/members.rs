@@ -14,7 +14,7 @@ use crate::net::secure_get::ConnectionPool;
 use crate::sidecar::leadership::Transfer;
 use crate::sidecar::member::LocalMember;
 use crate::sidecar::member::opened;
-use crate::socket::protocol::{FromAgent, StopManner};
+use crate::socket::protocol::StopManner;
 use crate::socket::server::LauncherPhase;
 use crate::volume::MemberRecord;
 
@@ -95,13 +95,13 @@ impl Executor {
         let own = member.last_status().map(|status| status.identity.member);
         if own == Some(id) {
             // The removal makes etcd exit. If the launcher misses this message, the container restarts once more.
-            _ = self.ctx.launcher.send(FromAgent::Leaving);
+            _ = self.ctx.launcher.send_leaving();
         }
         let removed = self.ctx.etcd.remove(&url, cluster, id).await;
         if own == Some(id) && removed.is_ok() && !is_ending {
             // A removed etcd keeps accepting writes for up to 1 s, and fails them all. The signal moves its clients to
             // other members.
-            _ = self.ctx.launcher.send(FromAgent::End);
+            _ = self.ctx.launcher.send_end();
         }
         if !matches!(removed, Err(Failure::Refused(_))) {
             self.persist_commit(&url).await;
@@ -120,7 +120,7 @@ impl Executor {
             url != self.ctx.local_url(),
             "the local etcd is the leader, and must keep running to process its removal"
         );
-        self.ctx.launcher.send(FromAgent::End)?;
+        self.ctx.launcher.send_end()?;
         self.is_stopping_etcd = true;
         self.exits_within(EXIT_TIMEOUT).await;
         Ok(())

@@ -40,7 +40,6 @@ use super::report::Reporter;
 use super::rollback::act::roll_back;
 use crate::kubernetes::LeaderView;
 use crate::kubernetes::events::log::{event_of_step, other_data_set_aside};
-use crate::socket::protocol::FromAgent;
 use crate::volume::{FoundingClaim, database, uuid_v4};
 
 /// Executes the core's actions, and keeps the identity file up to date.
@@ -147,7 +146,7 @@ impl Executor {
                 member.observed.birth = Reading::default();
                 Ok(self.ctx.birth.begin_recovery(&member.observed.me.volume).await?)
             }
-            Action::EndForSuccessor => Ok(self.ctx.launcher.send(FromAgent::End)?),
+            Action::EndForSuccessor => Ok(self.ctx.launcher.send_end()?),
             Action::KeepDatabase => keep_database(member, why),
             Action::AdoptVolume => self.adopt_volume(member),
             Action::Rollback(step) => roll_back(&self.ctx, member, step, why).await,

@@ -10,7 +10,6 @@ use tokio::time::timeout;
 
 use super::Executor;
 use crate::sidecar::member::LocalMember;
-use crate::socket::protocol::FromAgent;
 
 /// How long a removal waits for the entry that follows it.
 const ENTRY_TIMEOUT: Duration = Duration::from_secs(1);
@@ -25,7 +24,7 @@ impl Executor {
         tracing::info!("etcd received the leader's snapshot; restarting it to avoid a 7 s wait to publish its name");
         member.observed.first_start = None;
         // Without a launcher, etcd recovers by itself.
-        if self.ctx.launcher.send(FromAgent::End).is_ok() {
+        if self.ctx.launcher.send_end().is_ok() {
             // Wait for the exit, so that a final response cannot get the learner promoted.
             self.exits_within(FRESHNESS).await;
         }

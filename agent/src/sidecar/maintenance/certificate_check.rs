@@ -18,7 +18,6 @@ use crate::pod::trust::reload::{Reload, Rotation, reload};
 use crate::pod::trust::{Cause, Unusable, find_unusable};
 use crate::sidecar::context::Context;
 use crate::sidecar::member::MemberView;
-use crate::socket::protocol::FromAgent;
 
 /// The interval between checks. A finding counts at the second, because the Secrets and their files do not all change at one moment,
 /// and an agent whose own `ca.crt` was wrong needs time to see that etcd serves.
@@ -85,7 +84,7 @@ impl CertificateCheck {
         self.restart_in_turn.set(reload.is_some_and(Reload::needs_turn));
         if let Some(reload) = reload
             && !reload.needs_turn()
-            && self.ctx.launcher.send(FromAgent::Stop).is_ok()
+            && self.ctx.launcher.send_stop().is_ok()
         {
             tracing::warn!("{reload}: restarting etcd");
             self.last_reload = None;

@@ -4,7 +4,7 @@ use muster_membership::Launcher;
 
 use super::Observer;
 use crate::sidecar::member::LocalMember;
-use crate::socket::protocol::{Exit, FromAgent};
+use crate::socket::protocol::Exit;
 
 /// Error messages of the operating system that blame the disk and not the snapshot.
 const DISK: [&str; 3] = ["disk quota exceeded", "input/output error", "read-only file system"];
@@ -21,7 +21,7 @@ impl Observer {
             .and_then(|record| record.founder.as_ref());
         member.observed.disk.snapshot = founder.filter(|_| here).map(|(token, ..)| token.clone());
         if here && member.observed.hook_waits && member.observed.launcher == Launcher::Running {
-            _ = self.ctx.launcher.send(FromAgent::End);
+            _ = self.ctx.launcher.send_end();
         }
     }
 

@@ -30,7 +30,7 @@ use super::member::MemberView;
 use crate::kubernetes::EventWriter;
 use crate::kubernetes::events::log::sick_member_restarted;
 use crate::process::runtime::send_change;
-use crate::socket::protocol::{FromAgent, StopManner};
+use crate::socket::protocol::StopManner;
 use crate::socket::server::LauncherPhase;
 
 /// The interval between verdicts while the member serves, and while it does not.
@@ -134,7 +134,7 @@ impl Sickness {
             );
             let verdict = history.judge(&signs, now);
             match (verdict.step, phase) {
-                (Some(Step::Withdraw), _) => _ = self.ctx.launcher.send(FromAgent::Withdraw),
+                (Some(Step::Withdraw), _) => _ = self.ctx.launcher.send_withdraw(),
                 (Some(Step::MoveLeader(to)), _) => {
                     let Some(own) = self.role.borrow().identity else {
                         continue;

@@ -109,7 +109,7 @@ async fn the_phase_is_tracked_from_start_to_exit() {
         state.phase == LauncherPhase::Running { pid: 77, plan: 8 }
     })
     .await;
-    server.launcher.send(FromAgent::Stop).unwrap();
+    server.launcher.send_stop().unwrap();
     assert_eq!(launcher.receive().await, Some(FromAgent::Stop));
 
     launcher.say(ToAgent::Exited(exit(8))).await;
@@ -145,7 +145,7 @@ async fn the_state_survives_a_reconnect() {
     drop(launcher);
     let lost = state(&server, |state| !state.connected && state.launch_id.is_some()).await;
     assert_eq!(lost.last_exit, Some(exit(1)));
-    assert_eq!(server.launcher.send(FromAgent::Stop), Err(NotConnected));
+    assert_eq!(server.launcher.send_stop(), Err(NotConnected));
 
     let _again = FakeLauncher::hello(&path, 5, running).await;
     let back = state(&server, |state| state.connected).await;
@@ -166,7 +166,7 @@ async fn a_new_launcher_replaces_a_lingering_one() {
     // The old launcher's messages are ignored, and its disconnect does not affect the new launcher.
     old.say(ToAgent::Started { pid: 4, plan: 4 }).await;
     assert_eq!(old.receive().await, None);
-    server.launcher.send(FromAgent::Stop).unwrap();
+    server.launcher.send_stop().unwrap();
     assert_eq!(new.receive().await, Some(FromAgent::Stop));
     let now = server.launcher.state();
     assert!(now.connected);

@@ -9,7 +9,7 @@ async fn stopping_etcd_to_leave_keeps_the_container_and_requests_a_plan() {
         let pod = Pod::new();
         let agent = pod.agent();
         pod.start_with_trap(&agent, on_term).await;
-        agent.launcher.send(FromAgent::End).unwrap();
+        agent.launcher.send_end().unwrap();
         let state = wait(&agent, |state| state.phase == LauncherPhase::AwaitingPlan).await;
         let exit = state.last_exit.unwrap();
         assert_eq!((exit.code, exit.had_wal), (code, true));
@@ -26,7 +26,7 @@ async fn a_restarted_agent_learns_that_etcd_was_stopped_to_leave() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_with_trap(&agent, "exit 0").await;
-    agent.launcher.send(FromAgent::End).unwrap();
+    agent.launcher.send_end().unwrap();
     wait(&agent, |state| state.phase == LauncherPhase::AwaitingPlan).await;
     drop(agent);
     let agent = pod.agent();
@@ -40,7 +40,7 @@ async fn sigterm_exits_the_container_while_etcd_stops_to_leave() {
     let pod = Pod::new();
     let agent = pod.agent();
     pod.start_with_trap(&agent, "").await;
-    agent.launcher.send(FromAgent::End).unwrap();
+    agent.launcher.send_end().unwrap();
     pod.signals.send(SignalKind::terminate()).unwrap();
     assert_ne!(pod.status().await, 0);
 }

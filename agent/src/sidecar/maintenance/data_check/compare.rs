@@ -18,7 +18,6 @@ use crate::process::runtime::lock;
 use crate::sidecar::context::Context;
 use crate::sidecar::maintenance::followers::report_of;
 use crate::sidecar::maintenance::hash_check::same_compaction;
-use crate::socket::protocol::FromAgent;
 
 /// The timeout for each request to the local etcd.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
@@ -66,7 +65,7 @@ impl Comparer {
     async fn withdraw_while_hashing(&self) -> ! {
         self.hashing.notified().await;
         while self.earlier.is_none() {
-            _ = self.ctx.launcher.send(FromAgent::Withdraw);
+            _ = self.ctx.launcher.send_withdraw();
             sleep(WITHDRAWAL_INTERVAL).await;
         }
         std::future::pending().await

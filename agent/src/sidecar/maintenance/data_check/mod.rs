@@ -20,7 +20,6 @@ use self::schedule::{Run, Schedule};
 use super::hash_check::HashCheck;
 use crate::sidecar::context::Context;
 use crate::sidecar::member::LocalMember;
-use crate::socket::protocol::FromAgent;
 use crate::socket::server::LauncherPhase;
 use crate::volume::Volume;
 
@@ -156,7 +155,7 @@ impl DataCheck {
             tracing::warn!(
                 "cannot compare this member's data with the other members', so its pod turns ready without that"
             );
-            _ = self.ctx.launcher.send(FromAgent::Admit { plan });
+            _ = self.ctx.launcher.send_admit(plan);
         }
         match verdict {
             Verdict::Open => {
@@ -180,9 +179,9 @@ impl DataCheck {
         }
         // Without a launcher there is no etcd that could be ready. The core's drain follows the withdrawal.
         _ = if self.difference.as_ref().is_some_and(Difference::is_outvoted) {
-            self.ctx.launcher.send(FromAgent::Withdraw)
+            self.ctx.launcher.send_withdraw()
         } else {
-            self.ctx.launcher.send(FromAgent::Admit { plan })
+            self.ctx.launcher.send_admit(plan)
         };
     }
 
