@@ -301,8 +301,9 @@ pub struct AgentSettings {
 )]
 #[serde(rename_all = "camelCase")]
 pub struct Storage {
-    /// Size of each volume, as a Kubernetes quantity such as 8Gi. It should exceed
-    /// etcd's space quota by at least 512Mi. You can increase it without
+    /// Size of each volume, as a Kubernetes quantity such as 8Gi. It should hold
+    /// 2.25 times etcd's space quota, for a defragmentation, and at least 512Mi more for
+    /// the WAL. You can increase it without
     /// downtime if the StorageClass has allowVolumeExpansion: true. After a decrease,
     /// run kubectl muster replace for each pod to give it a smaller volume. Default:
     /// 8Gi.
