@@ -24,12 +24,14 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "password-tls-backups", "such a cluster is backed up, archived, rolled back, recovered and restored, and is never open", disasters).within(1_200),
     scenario!(Hard, "password-tls-switch", "a cluster with mutual TLS stops demanding certificates under writes, and demands them again", switch).within(900),
     scenario!(Hard, "password-tls-open-data", "over volumes without authentication, etcd demands certificates until that is enabled", open_data).within(600),
+    scenario!(Hard, "password-without-tls", "a cluster with mutual TLS and authentication goes to plain text, keeps its password, and is backed up", to_plain_text).within(600),
     scenario!(Hard, "restore-closed", "a snapshot without authentication that is restored with spec.auth never serves without a login", restore_closed),
 ];
 
 /// It is as long as a generated one, which makes logins as cheap.
 const PASSWORD: &str = "the-first-password-of-root-in-this-cluster";
 const SECOND: &str = "the-second-password-of-root-in-this-cluster";
+const WAIT: &str = "wait etcdcluster demo --for condition=Ready --timeout 6m";
 
 fn cluster(cx: &Ctx) -> Cluster<'_> {
     cx.cluster("demo").without_certificate().with_password(PASSWORD)
@@ -161,8 +163,7 @@ async fn disasters(cx: &Ctx) -> Result<()> {
 /// Sets `clientCertificates`, and waits until all pods have it.
 async fn set_mode(cluster: &Cluster<'_>, mode: &str) -> Result<()> {
     tls::set_tls(cluster, &json!({ "clientCertificates": mode })).await?;
-    let wait = "wait etcdcluster demo --for condition=Ready --timeout 6m";
-    cluster.cx.kubectl.run_line(wait).await.map(drop)
+    cluster.cx.kubectl.run_line(WAIT).await.map(drop)
 }
 
 /// The number of members that complete a handshake with a client that has no certificate.
@@ -227,6 +228,30 @@ async fn open_data(cx: &Ctx) -> Result<()> {
         .context("it was never enabled")?;
     ensure!(first_start.contains("client-ca.crt"), "etcd demanded no certificate");
     demo.check_data("before").await
+}
+
+async fn to_plain_text(cx: &Ctx) -> Result<()> {
+    let secure = cx.cluster("demo").with_tls().with_password(PASSWORD);
+    set_password(cx, PASSWORD).await?;
+    cx.kubectl.apply(&users::manifest(&secure, 1, &[])).await?;
+    secure.converged(1, secs(120)).await?;
+    secure.put_data("before").await?;
+    let plain = cx.cluster("demo").without_tls().with_password(PASSWORD);
+    stays_locked_out(&plain, async {
+        for step in [
+            json!({ "plaintextClients": "Accepted" }),
+            json!({ "mode": "Disabled", "plaintextClients": null }),
+        ] {
+            tls::set_tls(&secure, &step).await?;
+            cx.kubectl.run_line(WAIT).await?;
+        }
+        steps::back_up(&plain, "plain").await
+    })
+    .await?;
+    until("a login in plain text", secs(10), async || {
+        plain.check_data("before").await
+    })
+    .await
 }
 
 async fn restore_closed(cx: &Ctx) -> Result<()> {

@@ -7,18 +7,17 @@ use super::join_and_retire::{all_vote, begin, end, issue_certificates, joining, 
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
+use crate::scenarios::shared::backups;
+use crate::scenarios::shared::stranger::stays_locked_out;
 use crate::scenarios::shared::users::auth_settled;
 use crate::wait::secs;
 use crate::writer::Writer;
 
-pub(super) const SCENARIOS: &[Scenario] = &[scenario!(
-    Main,
-    "migration-auth",
-    "a cluster with authentication migrates once the Secret has root's password; its users and passwords survive",
-    migration
-)
-.alone()
-.every_version()];
+#[rustfmt::skip]
+pub(super) const SCENARIOS: &[Scenario] = &[
+    scenario!(Main, "migration-auth", "a cluster with authentication migrates once the Secret has root's password; its users and passwords survive", migration).alone().every_version(),
+    scenario!(Hard, "migration-auth-plain", "the same without TLS, where the agents log in with that password", without_tls),
+];
 
 /// The old cluster's users, as its administrator has set them up.
 const USERS: [&str; 7] = [
@@ -70,6 +69,29 @@ async fn migration(cx: &Ctx) -> Result<()> {
     end(&new, &before).await?;
     auth_settled(&new, true).await?;
     users_survive(&new).await
+}
+
+async fn without_tls(cx: &Ctx) -> Result<()> {
+    let before = begin(&cx.cluster("old").without_tls(), &[]).await?;
+    for line in USERS {
+        cx.kubectl
+            .run_line(&format!("exec old-0 -c etcd -- etcdctl {line}"))
+            .await?;
+    }
+    let new = cx.cluster("new").without_tls().with_password("old-root");
+    backups::secret(cx, "new-etcd-root", &json!({ "password": "old-root" })).await?;
+    let mut manifest = joining(&new);
+    manifest["spec"]["auth"] = json!({ "enabled": true });
+    stays_locked_out(&new, async {
+        cx.kubectl.apply(&manifest).await?;
+        all_vote(&new, &before).await?;
+        retire(&new).await?;
+        end(&new, &before).await
+    })
+    .await?;
+    auth_settled(&new, true).await?;
+    let write = "exec new-0 -c etcd -- etcdctl --user=shop:old-shop --dial-timeout=20s put /shop/key value";
+    cx.kubectl.run_line(write).await.map(drop)
 }
 
 /// Logs in with the old passwords, and checks that the agents' user is the only new one.
