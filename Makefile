@@ -346,10 +346,10 @@ skew: ## test the upgrade from format 1 and from the last release, and mix that 
 # It also measures memory, so it builds the images as a release does.
 .PHONY: bench
 bench: export CARGO_PROFILE_RELEASE_LTO = fat
-bench: ## measure each step of scaling, compared with the same pods without Muster
+bench: ## measure each step of scaling, compared with the same pods without Muster (PASSWORD=1 for TLS without client certificates)
 	$(call say,bench)
 	@hack/helm.sh >/dev/null
-	@hack/on-bed.sh $(e2e) bench $(if $(ETCD),--etcd $(ETCD))
+	@hack/on-bed.sh $(e2e) bench $(if $(ETCD),--etcd $(ETCD)) $(if $(PASSWORD),--password-only)
 
 .PHONY: bench-docs
 bench-docs: ## draw the times of the last `make bench`, for docs/reference/performance.md

@@ -142,6 +142,9 @@ impl<'a> Cluster<'a> {
         // It is the default of new clusters.
         if !self.tls {
             manifest["spec"]["tls"] = json!({ "mode": "Disabled" });
+        } else if !self.shows_certificate {
+            manifest["spec"]["tls"] = json!({ "clientCertificates": "Ignored" });
+            manifest["spec"]["auth"] = json!({ "enabled": true });
         }
         manifest
     }

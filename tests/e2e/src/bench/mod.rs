@@ -9,8 +9,9 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use anyhow::{Context as _, Result};
+use serde_json::json;
 
-use crate::cluster::By;
+use crate::cluster::{By, Cluster};
 use crate::ctx::Ctx;
 use crate::namespace;
 use crate::wait::secs;
@@ -24,6 +25,8 @@ pub(crate) use report::Subject;
 pub(crate) const RESULTS: &str = "out/bench.json";
 /// The chart of the performance page.
 const CHART: &str = "docs/images/scaling-times.svg";
+/// It is as long as a generated one, which makes logins as cheap.
+const PASSWORD: &str = "the-password-of-root-in-the-benchmark";
 
 /// The plan of a benchmark.
 #[derive(Debug, clap::Args)]
@@ -43,6 +46,9 @@ pub(crate) struct Plan {
     /// Measure only 1→5, and the creation of five plain pods.
     #[arg(long, conflicts_with = "only")]
     scale_up: bool,
+    /// Give the operator's clusters TLS with only a password, in place of mutual TLS.
+    #[arg(long)]
+    password_only: bool,
     /// The seconds for which an idle cluster is measured; 0 measures only the steps.
     #[arg(long, default_value_t = 60)]
     rest: u64,
@@ -114,10 +120,10 @@ async fn measure_version(cx: &Ctx, plan: &Plan, dns: &str, results: &mut Results
             }
         }
         if measures(Subject::Muster) {
-            let mut times = steps::walk(&cx.cluster(&format!("five-{round}")), &[5]).await?;
+            let mut times = steps::walk(&cluster(cx, plan, &format!("five-{round}")).await?, &[5]).await?;
             if !plan.scale_up {
-                times.extend(steps::walk(&cx.cluster(&format!("walk-{round}")), &[3, 5, 3, 1, 5]).await?);
-                times.extend(steps::create_3(&cx.cluster(&format!("three-{round}"))).await?);
+                times.extend(steps::walk(&cluster(cx, plan, &format!("walk-{round}")).await?, &[3, 5, 3, 1, 5]).await?);
+                times.extend(steps::create_3(&cluster(cx, plan, &format!("three-{round}")).await?).await?);
                 times.push(steps::chart(cx, &format!("chart-{round}")).await?);
             }
             for (step, seconds) in times {
@@ -130,8 +136,8 @@ async fn measure_version(cx: &Ctx, plan: &Plan, dns: &str, results: &mut Results
         && plan.only.is_none_or(|only| only == Subject::Muster)
         && plan.dns.first().is_some_and(|first| first == dns)
     {
-        results.add_gap(&cx.version, writing(cx).await?);
-        let cluster = cx.cluster("rest");
+        results.add_gap(&cx.version, writing(&cluster(cx, plan, "written").await?).await?);
+        let cluster = cluster(cx, plan, "rest").await?;
         steps::create(&cluster, 3).await?;
         results.add_rest(&cx.version, rest::watch(&cluster, secs(plan.rest)).await?);
         steps::remove(&cluster).await?;
@@ -139,15 +145,26 @@ async fn measure_version(cx: &Ctx, plan: &Plan, dns: &str, results: &mut Results
     Ok(())
 }
 
+/// A handle on a cluster of the operator, whose password's Secret exists if it needs one.
+async fn cluster<'a>(cx: &'a Ctx, plan: &Plan, name: &str) -> Result<Cluster<'a>> {
+    if !plan.password_only {
+        return Ok(cx.cluster(name));
+    }
+    let metadata = json!({ "name": format!("{name}-etcd-root") });
+    let secret =
+        json!({ "apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": { "password": PASSWORD } });
+    cx.kubectl.apply(&secret).await?;
+    Ok(cx.cluster(name).without_certificate().with_password(PASSWORD))
+}
+
 /// The longest write gap of 1→3→5→3→1, in milliseconds.
-async fn writing(cx: &Ctx) -> Result<u128> {
-    let cluster = cx.cluster("written");
-    steps::create(&cluster, 1).await?;
-    let writer = Writer::start(&cluster).await?;
+async fn writing(cluster: &Cluster<'_>) -> Result<u128> {
+    steps::create(cluster, 1).await?;
+    let writer = Writer::start(cluster).await?;
     for size in [3, 5, 3, 1] {
         cluster.scale(size, By::Patch).await?;
     }
-    let report = writer.finish(&cluster).await?;
-    steps::remove(&cluster).await?;
+    let report = writer.finish(cluster).await?;
+    steps::remove(cluster).await?;
     Ok(report.longest_gap.as_millis())
 }

@@ -38,9 +38,7 @@ fn cluster(cx: &Ctx) -> Cluster<'_> {
 }
 
 fn manifest(cluster: &Cluster<'_>, size: u32) -> Value {
-    let mut manifest = users::manifest(cluster, size, &[users::user("shop", "Password")]);
-    manifest["spec"]["tls"] = json!({ "clientCertificates": "Ignored" });
-    manifest
+    users::manifest(cluster, size, &[users::user("shop", "Password")])
 }
 
 async fn set_password(cx: &Ctx, password: &str) -> Result<()> {
