@@ -5721,7 +5721,7 @@ spec:
             - message: "switching TLS in one step would disconnect clients: set spec.tls.plaintextClients to Accepted first, migrate all clients, then change spec.tls again"
               rule: "!((has(oldSelf.tls) && oldSelf.tls.mode == 'Disabled') && (has(self.tls) && self.tls.mode != 'Disabled' && (!has(self.tls.plaintextClients) || self.tls.plaintextClients != 'Accepted'))) && !((has(self.tls) && self.tls.mode == 'Disabled') && (has(oldSelf.tls) && oldSelf.tls.mode != 'Disabled' && (!has(oldSelf.tls.plaintextClients) || oldSelf.tls.plaintextClients != 'Accepted')))"
             - message: "spec.tls.clientCertificates: Ignored requires authentication: set spec.auth.enabled to true, or remove clientCertificates"
-              rule: "!(has(self.tls) && self.tls.mode != 'Disabled' && has(self.tls.clientCertificates) && self.tls.clientCertificates == 'Ignored') || (has(self.auth) && self.auth.enabled)"
+              rule: "!(has(self.tls) && has(self.tls.clientCertificates) && self.tls.clientCertificates == 'Ignored') || (has(self.auth) && self.auth.enabled)"
             - message: "set spec.image or spec.repository, not both: spec.image is a full image reference"
               rule: "!(has(self.image) && has(self.repository))"
             - message: spec.bootstrap must set at most one of restore, join and volumes
@@ -5733,7 +5733,7 @@ spec:
             - message: "spec.users requires TLS: change spec.tls.mode, or remove the users"
               rule: "!has(self.users) || size(self.users) == 0 || !has(self.tls) || self.tls.mode != 'Disabled'"
             - message: "with spec.tls.clientCertificates: Ignored, a certificate identifies nobody: set authentication to Password for each of spec.users"
-              rule: "!has(self.users) || !(has(self.tls) && self.tls.mode != 'Disabled' && has(self.tls.clientCertificates) && self.tls.clientCertificates == 'Ignored') || self.users.all(user, has(user.passwordFrom) || (has(user.authentication) && user.authentication == 'Password'))"
+              rule: "!has(self.users) || !(has(self.tls) && has(self.tls.clientCertificates) && self.tls.clientCertificates == 'Ignored') || self.users.all(user, has(user.passwordFrom) || (has(user.authentication) && user.authentication == 'Password'))"
             - message: "set spec.storage.quota or --quota-backend-bytes in spec.etcdOptions, not both: remove the flag"
               rule: "!(has(self.storage) && has(self.storage.quota) && has(self.etcdOptions) && self.etcdOptions.exists(option, option.startsWith('--quota-backend-bytes')))"
           status:

@@ -54,7 +54,8 @@ pub(crate) fn tls_in_steps() -> Rule {
 }
 
 /// The expression that etcd asks its TLS clients for no certificate.
-pub(crate) const IGNORES_CERTIFICATES: &str = "(has(self.tls) && self.tls.mode != 'Disabled' && has(self.tls.clientCertificates) && self.tls.clientCertificates == 'Ignored')";
+pub(crate) const IGNORES_CERTIFICATES: &str =
+    "(has(self.tls) && has(self.tls.clientCertificates) && self.tls.clientCertificates == 'Ignored')";
 
 /// Without either, every client would have full access.
 pub(crate) fn certificate_or_password() -> Rule {

@@ -163,6 +163,8 @@ fn tls_without_client_certificates_needs_authentication_and_users_with_passwords
     };
     let on = json!({ "enabled": true });
     assert!(with(json!({})).contains("requires authentication"));
+    let plain = json!({ "mode": "Disabled", "clientCertificates": "Ignored" });
+    assert!(with(json!({ "tls": plain })).contains("requires authentication"));
     assert!(with(json!({ "auth": { "enabled": false } })).contains("requires authentication"));
     assert!(with(json!({ "auth": on, "users": [{ "name": "a" }] })).contains("identifies nobody"));
     assert_eq!(
