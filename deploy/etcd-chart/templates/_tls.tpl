@@ -43,6 +43,9 @@ VALUES.tls.mode=Secrets
 REFUSED: VALUES.tls.issuerRef and tls.secretNames have no effect in plain text, so set VALUES.tls.mode={{ ternary "Secrets" "CertManager" (empty $tls.issuerRef) }}
 {{- end }}
 {{- if ne $tls.clientCertificates "Ignored" }}
+{{- with and (ne $tls.mode "Disabled") (include "muster-etcd.offerPasswordOnly" .) }}
+WARNING: etcd demands a certificate from every client, although VALUES.auth.client.enableAuthentication is off.{{ . }}
+{{- end }}
 {{- else if eq $tls.mode "Disabled" }}
 REFUSED: VALUES.tls.clientCertificates has no effect in plain text. Remove it, or for a new cluster set {{ include "muster-etcd.tlsSettings" . }}
 {{- else if not .Values.auth.rbac.create }}

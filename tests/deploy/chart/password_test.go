@@ -190,7 +190,9 @@ func TestTheCheckMountsTheNewPasswordButStartsWithoutIt(t *testing.T) {
 
 func TestNoValueOfBitnamisTurnsClientCertificatesOff(t *testing.T) {
 	const values = "{auth: {rbac: {rootPassword: a}, client: {secureTransport: true, enableAuthentication: false}}, tls: {mode: CertManager}}"
-	if strings.Contains(accepted(t, parse(t, values)), "IGNORE_CLIENT_CERTIFICATES") {
+	manifest := accepted(t, parse(t, values))
+	contains(t, manifest, "WARNING: etcd demands a certificate from every client")
+	if strings.Contains(manifest, "IGNORE_CLIENT_CERTIFICATES") {
 		t.Error("etcd would ask for no certificate")
 	}
 }
