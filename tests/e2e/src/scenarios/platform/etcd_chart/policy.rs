@@ -16,8 +16,8 @@ pub(crate) const SCENARIOS: &[Scenario] = &[
 
 async fn run(cx: &Ctx) -> Result<()> {
     enforce(cx).await?;
-    let mut release = Release::new(cx, &["etcd.replicaCount=1"]).await?;
-    release.install_one().await?;
+    let mut release = Release::new(cx, &[]).await?;
+    release.install().await?;
     let cluster = release.cluster;
     cluster.put_data("before").await?;
     cx.step("a client on the host network has access, until the namespace denies it");
@@ -28,13 +28,7 @@ async fn run(cx: &Ctx) -> Result<()> {
     });
     cx.kubectl.apply(&deny).await?;
     reached(&cluster, &[(2379, false)]).await?;
-    let upgraded = release
-        .helm(
-            "upgrade",
-            "etcd.replicaCount=2,etcd.etcdOptions={--snapshot-count=9000}",
-            false,
-        )
-        .await;
+    let upgraded = release.helm("upgrade", FLAG, false).await;
     release.was_refused(upgraded, "NetworkPolicy").await?;
 
     cx.step("the policy of an earlier release stays");
@@ -53,8 +47,9 @@ async fn run(cx: &Ctx) -> Result<()> {
     cx.step("only labelled namespaces have access");
     let chosen = "etcd.networkPolicy.allowExternal=false,etcd.networkPolicy.ingressNSMatchLabels.team=shop";
     release.values.push(chosen.into());
-    release.helm("upgrade", FLAG, true).await?;
+    release.helm("upgrade", "", true).await?;
     reached(&cluster, &[(2379, false)]).await?;
+    release.helm("upgrade", FLAG, true).await?;
     release.helm.run("test", &[]).await?;
     let other = cx.cluster("other").without_tls();
     other.create(1).await?;
