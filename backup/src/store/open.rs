@@ -18,6 +18,10 @@ use crate::error::BackupError;
 
 /// The values of `AWS_CHECKSUM_ALGORITHM` that turn checksums off.
 const NO_CHECKSUM: [&str; 4] = ["none", "disabled", "off", "false"];
+/// The keys that each store's Secret usually has.
+const S3_KEYS: &str = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+const GCS_KEYS: &str = "GOOGLE_SERVICE_ACCOUNT_KEY";
+const AZURE_KEYS: &str = "AZURE_STORAGE_ACCOUNT_NAME and AZURE_STORAGE_ACCOUNT_KEY";
 
 impl SnapshotStore {
     /// Opens a store, without sending a request. A request fails after twice `patience` without a response.
@@ -55,8 +59,8 @@ impl SnapshotStore {
                 // Objects are deleted one at a time anyway, and not every store has the request for many.
                 let builder = AmazonS3Builder::new().with_disable_bulk_delete(true);
                 let wanted = |name: &str| name.starts_with("AWS_");
-                let keys = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
-                let (mut builder, chosen) = cloud!(builder, AmazonS3ConfigKey, wanted, keys, |it| adjust_s3(it, url));
+                let (mut builder, chosen) =
+                    cloud!(builder, AmazonS3ConfigKey, wanted, S3_KEYS, |it| adjust_s3(it, url));
                 if !chosen {
                     without_checksums = Some(below_prefix(builder.clone().build().map(boxed))?);
                     // A bucket with Object Lock rejects writes without a checksum.
@@ -66,20 +70,14 @@ impl SnapshotStore {
             }
             ObjectStoreScheme::GoogleCloudStorage => {
                 let wanted = |name: &str| name.starts_with("GOOGLE_") || name == "SERVICE_ACCOUNT";
-                let keys = "GOOGLE_SERVICE_ACCOUNT_KEY";
-                let (builder, ()) = cloud!(
-                    GoogleCloudStorageBuilder::new(),
-                    GoogleConfigKey,
-                    wanted,
-                    keys,
-                    unchanged
-                );
+                let builder = GoogleCloudStorageBuilder::new();
+                let (builder, ()) = cloud!(builder, GoogleConfigKey, wanted, GCS_KEYS, unchanged);
                 builder.build().map(boxed)
             }
             ObjectStoreScheme::MicrosoftAzure => {
                 let wanted = |name: &str| name.starts_with("AZURE_") || name == "IDENTITY_ENDPOINT";
-                let keys = "AZURE_STORAGE_ACCOUNT_NAME and AZURE_STORAGE_ACCOUNT_KEY";
-                let (builder, ()) = cloud!(MicrosoftAzureBuilder::new(), AzureConfigKey, wanted, keys, unchanged);
+                let builder = MicrosoftAzureBuilder::new();
+                let (builder, ()) = cloud!(builder, AzureConfigKey, wanted, AZURE_KEYS, unchanged);
                 builder.build().map(boxed)
             }
             ObjectStoreScheme::Local => {
