@@ -8,7 +8,7 @@
 //!   all pods demand certificates ──▶ authentication is disabled ──▶ new pods have no password
 //! ```
 //!
-//! Pods keep the password for as long as authentication is enabled, which saves a rollout on the way back to mutual TLS.
+//! Pods keep the password for as long as authentication is enabled, which saves a rollout when the cluster returns to mutual TLS.
 
 use muster_api::crd::status::EtcdClusterStatus;
 use muster_api::crd::users::SecretEntry;
@@ -65,7 +65,8 @@ impl PresentPods {
         }
         let template = match &observed.set {
             Some(set) => last_applied_template(set, observed.revision.as_ref())?.into_owned(),
-            None => template_digest::template(observed.revision.as_ref().filter(|_| !observed.pods.is_empty())?)?,
+            None if observed.pods.is_empty() => return None,
+            None => template_digest::template(observed.revision.as_ref()?)?,
         };
         let current = observed.set.as_ref().and_then(revision);
         Some(Self {
