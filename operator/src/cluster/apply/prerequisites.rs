@@ -168,10 +168,13 @@ async fn certificates(
 ) -> Result<Option<CertificateState>, ReconcileError> {
     let (set, now) = (observed.set.as_ref(), Timestamp::now());
     let recorded = set.and_then(CertificateState::on);
-    let target = Target::new(&context.client, &observed.cluster);
-    let Some(tls) = spec.tls.as_ref().filter(|_| checks) else {
+    if !checks {
+        return Ok(recorded);
+    }
+    let Some(tls) = &spec.tls else {
         return Ok(recorded);
     };
+    let target = Target::new(&context.client, &observed.cluster);
     takeover::check(observed, spec)?;
     let trusted = trusted_by_pods(observed, spec, existing.reached);
     let (mut state, anchors) = target
