@@ -8,7 +8,7 @@ use clap::{Args, Parser, Subcommand};
 use k8s_openapi::jiff::Timestamp;
 use muster_api::catalog::Lineage;
 use muster_api::crd::backup::continuous::{INTERVALS, WINDOWS};
-use muster_api::protocol::names::search_domain;
+use muster_api::protocol::names::{PASSWORD_VARIABLE, search_domain};
 use muster_api::values::restore_target::RestoreTarget;
 use muster_api::values::version::Version;
 use muster_api::values::{duration, time};
@@ -91,7 +91,7 @@ pub(crate) struct CertificateArguments {
     #[arg(long, value_name = "NAME", requires = "folder")]
     pub(crate) server_name: Option<String>,
     /// Log in as root with the password in this file, if etcd or the agent demands it
-    #[arg(long, value_name = "FILE", env = "MUSTER_PASSWORD_FILE")]
+    #[arg(long, value_name = "FILE", env = PASSWORD_VARIABLE)]
     pub(crate) password_file: Option<PathBuf>,
 }
 
