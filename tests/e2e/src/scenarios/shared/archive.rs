@@ -114,12 +114,7 @@ impl<'a> Archive<'a> {
 
     /// Waits until a revision of the cluster with this ID can be restored; returns its timeline, as the catalog has it.
     pub(crate) async fn reaches(&self, cluster_id: &str, revision: i64) -> Result<Value> {
-        self.reaches_in(1, cluster_id, revision).await
-    }
-
-    /// Waits until at least `count` timelines have the revision; returns the last of them.
-    pub(crate) async fn reaches_in(&self, count: usize, cluster_id: &str, revision: i64) -> Result<Value> {
-        let what = format!("revision {revision} of cluster {cluster_id} in {count} of the store's timelines");
+        let what = format!("revision {revision} of cluster {cluster_id} in the store");
         until_every(&what, secs(120), Duration::from_millis(200), async || {
             let catalog = self.catalog().await?;
             let covers = |range: &Value| {
@@ -129,10 +124,35 @@ impl<'a> Archive<'a> {
             let has_it = |timeline: &&Value| {
                 timeline["clusterID"] == cluster_id && timeline["ranges"].as_array().into_iter().flatten().any(covers)
             };
-            let timelines = catalog["timelines"].as_array().into_iter().flatten();
-            let mut found: Vec<_> = timelines.filter(has_it).cloned().collect();
-            ensure!(found.len() >= count, "{}", catalog["timelines"]);
-            found.pop().context("no timeline")
+            let mut timelines = catalog["timelines"].as_array().into_iter().flatten();
+            let found = timelines.rfind(has_it).cloned();
+            found.with_context(|| catalog["timelines"].to_string())
+        })
+        .await
+    }
+
+    /// Waits until the cluster has `count` archivers, and each has stored this revision as its last. They may share a timeline.
+    pub(crate) async fn all_end_at(&self, count: usize, revision: i64) -> Result<()> {
+        let labels = format!("etcd.etcd.io/archiver,etcd.etcd.io/backup-of={}", self.cluster.name());
+        let what = format!("{count} archivers to store revision {revision}");
+        until_every(&what, secs(120), Duration::from_millis(200), async || {
+            let pods = self
+                .cluster
+                .cx
+                .pods()
+                .list(&ListParams::default().labels(&labels))
+                .await?;
+            let running = pods.iter().map(PodView::of).filter(|pod| !pod.terminating);
+            let addresses = Vec::from_iter(running.filter_map(|pod| pod.ip));
+            ensure!(addresses.len() == count, "there are {addresses:?}");
+            for address in addresses {
+                let metrics = agent::get(&address, PORT, "/metrics").await?;
+                let stored = metrics
+                    .lines()
+                    .find_map(|line| line.strip_prefix("muster_archive_revision "));
+                ensure!(stored == Some(&revision.to_string()), "{address} has {stored:?}");
+            }
+            Ok(())
         })
         .await
     }

@@ -193,9 +193,11 @@ impl<'a> Player<'a> {
         let revision = self.clients.put(seat, 1).await?;
         // A first base that is still being taken would get the next keys too, and its timeline could not restore this point.
         let archivers = self.backups.schedule_names().len();
-        archive.reaches_in(archivers, &id, revision).await?;
+        archive.all_end_at(archivers, revision).await?;
         let time = moment().await;
         let end = self.clients.put(seat, 2).await?;
+        // A timeline with nothing but its base does not yet show that it was written beside the other.
+        archive.all_end_at(archivers, end).await?;
         let timeline = archive.reaches(&id, end).await?;
         self.backups.points.push(Point {
             cluster_id: id,
