@@ -11,6 +11,7 @@ use std::process;
 
 mod alarm;
 mod archiver;
+mod backup_jobs;
 mod cli;
 mod commands;
 mod confirm;

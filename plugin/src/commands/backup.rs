@@ -90,7 +90,11 @@ fn from_template(schedule: EtcdBackupSchedule, of_cluster: &InheritedMetadata) -
 }
 
 /// Picks the cluster's schedule with the given name, or its only schedule.
-fn choose(mut schedules: Vec<EtcdBackupSchedule>, cluster: &str, named: Option<&str>) -> Result<EtcdBackupSchedule> {
+pub(super) fn choose(
+    mut schedules: Vec<EtcdBackupSchedule>,
+    cluster: &str,
+    named: Option<&str>,
+) -> Result<EtcdBackupSchedule> {
     schedules.retain(|schedule| schedule.spec.template.cluster_name == cluster);
     let names = Vec::from_iter(schedules.iter().map(ResourceExt::name_any)).join(", ");
     if let Some(named) = named {

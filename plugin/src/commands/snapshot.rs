@@ -1,5 +1,6 @@
 //! `snapshot`: saves the database to a local file. The file appears at its path only when it is complete.
 
+pub(super) mod database;
 mod file;
 pub(super) mod progress;
 
@@ -126,7 +127,7 @@ fn choose(
 }
 
 /// Takes a snapshot, and passes each part to `push`.
-pub(super) async fn receive(client: &mut Client, mut push: impl FnMut(&[u8]) -> Result<()>) -> Result<()> {
+async fn receive(client: &mut Client, mut push: impl FnMut(&[u8]) -> Result<()>) -> Result<()> {
     // A follower may lag. A linearizable read makes it catch up first.
     let fence = client.get("\0", Some(GetOptions::new().with_keys_only()));
     let fence = tokio::time::timeout(SILENCE, fence).await;

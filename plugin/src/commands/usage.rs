@@ -1,7 +1,5 @@
 //! `usage`: shows what fills a database, from a snapshot of a cluster or from a file.
 
-mod database;
-
 use std::ffi::OsString;
 use std::fs::File;
 use std::os::unix::ffi::OsStrExt as _;
@@ -14,6 +12,7 @@ use muster_replay::History;
 use muster_snapshot::UnpackOptions;
 use tokio::task::spawn_blocking;
 
+use super::snapshot::database;
 use crate::kubernetes::ConnectFlags;
 use crate::objects::UserPart;
 use crate::output::{Form, for_programs, print};
@@ -70,7 +69,7 @@ fn cluster_name(name: &str) -> Result<String, &'static str> {
     }
 }
 
-fn key_prefix(text: OsString) -> Result<Box<[u8]>, &'static str> {
+pub(super) fn key_prefix(text: OsString) -> Result<Box<[u8]>, &'static str> {
     unescape(text.as_bytes()).map(Into::into)
 }
 

@@ -3,14 +3,12 @@
 use anyhow::Result;
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::batch::v1::{CronJob, Job, JobCondition};
-use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt as _;
 use kube::api::ListParams;
-use muster_api::protocol::backup_result::BackupResult;
-use muster_api::protocol::names::BACKUP_OF;
 
 use super::checks::Diagnosis;
+use crate::backup_jobs::{cause, cron_job_of, saves};
 use crate::kubernetes::{ApiAccess, ask};
 use crate::look::ClusterLook;
 use crate::output::tell;
@@ -25,11 +23,7 @@ const TIME_TO_START: SignedDuration = SignedDuration::from_mins(5);
 pub(super) async fn examine(kubernetes: &ApiAccess, look: &ClusterLook) -> Result<Option<Diagnosis>> {
     let cluster = look.names.cluster();
     let schedules: Vec<CronJob> = list(kubernetes, &ListParams::default()).await?;
-    let is_own = |schedule: &CronJob| {
-        let job = schedule.spec.as_ref().and_then(|spec| spec.job_template.spec.as_ref());
-        job.is_some_and(|job| saves(&job.template, cluster))
-    };
-    let Some(schedule) = schedules.into_iter().find(is_own) else {
+    let Some(schedule) = cron_job_of(schedules, cluster) else {
         return Ok(None);
     };
     let ours = ListParams::default().labels("app.kubernetes.io/name=muster-backup");
@@ -78,17 +72,6 @@ where
     ask(&format!("list the {}s", K::kind(&())), listed).await
 }
 
-/// Whether such a pod saves a snapshot of `cluster`. Others restore one, or list the store.
-fn saves(pod: &PodTemplateSpec, cluster: &str) -> bool {
-    let labels = pod.metadata.as_ref().and_then(|metadata| metadata.labels.as_ref());
-    let is_of_cluster = labels
-        .and_then(|labels| labels.get(BACKUP_OF))
-        .is_some_and(|name| name == cluster);
-    let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
-    let mut commands = containers.filter_map(|container| container.args.as_ref()?.first());
-    is_of_cluster && commands.any(|command| command == "save")
-}
-
 fn condition<'a>(job: &'a Job, kind: &str) -> Option<&'a JobCondition> {
     let mut conditions = job.status.as_ref()?.conditions.iter().flatten();
     conditions.find(|condition| condition.type_ == kind && condition.status == "True")
@@ -124,27 +107,6 @@ fn lacks_pod(job: &Job, now: Timestamp) -> bool {
         let is_late = (status.start_time.as_ref()).is_some_and(|start| now.duration_since(start.0) > TIME_TO_START);
         is_late && status.ready == Some(0) && status.succeeded.unwrap_or(0) == 0
     })
-}
-
-/// What the newest pod says about its failure or its wait.
-fn cause(pods: &[Pod]) -> Option<String> {
-    let status = pods
-        .iter()
-        .max_by_key(|pod| pod.creation_timestamp())?
-        .status
-        .as_ref()?;
-    let containers = status.init_container_statuses.iter().chain(&status.container_statuses);
-    let mut states = containers.flatten().filter_map(|container| container.state.as_ref());
-    let of_container = states.find_map(|state| match (&state.terminated, &state.waiting) {
-        (Some(exit), _) if exit.exit_code != 0 => match exit.message.as_deref().map(serde_json::from_str) {
-            Some(Ok(BackupResult::Failed(failure))) => Some(failure.message),
-            _ => exit.reason.clone(),
-        },
-        (_, Some(waiting)) => waiting.message.clone().or(waiting.reason.clone()),
-        _ => None,
-    });
-    let mut conditions = status.conditions.iter().flatten();
-    of_container.or_else(|| conditions.find_map(|condition| condition.message.clone()))
 }
 
 #[cfg(test)]
@@ -193,15 +155,5 @@ mod tests {
         let last = |scheduled| json!({ "lastScheduleTime": at(scheduled), "lastSuccessfulTime": at(9) });
         assert_eq!(reported(&[(2, "Failed")], &last(8)), None);
         assert!(reported(&[(2, "Failed")], &last(2)).is_some());
-    }
-
-    #[test]
-    fn only_a_pod_that_saves_this_cluster_counts() {
-        let counts = |cluster: &str, command: &str| {
-            let spec = json!({ "containers": [{ "name": "save", "args": [command] }] });
-            let pod = json!({ "metadata": { "labels": { BACKUP_OF: cluster } }, "spec": spec });
-            saves(&serde_json::from_value(pod).unwrap(), "db")
-        };
-        assert!(counts("db", "save") && !counts("db", "list") && !counts("other", "save"));
     }
 }

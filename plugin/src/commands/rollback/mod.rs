@@ -34,7 +34,7 @@ use crate::output::{print, tell};
 mod follow;
 mod preview;
 mod reach;
-mod target;
+pub(super) mod target;
 
 /// Interval between requests for the catalog while the target is not yet in the store.
 const PAUSE: Duration = Duration::from_secs(2);

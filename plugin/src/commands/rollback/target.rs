@@ -31,14 +31,14 @@ const ZONES: [(&str, &[&str]); 16] = [
 
 /// The value of `--to`.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) enum Target {
+pub(crate) enum Target {
     Source(Source),
     /// The key of a snapshot, which stands for its EtcdBackup or its revision.
     Key(String),
 }
 
 /// Reads a target. A relative time counts back from `now`.
-pub(super) fn parse(text: &str, now: Timestamp) -> Result<Target, String> {
+pub(crate) fn parse(text: &str, now: Timestamp) -> Result<Target, String> {
     let text = text.trim();
     let point = |target| Target::Source(Source::Point { target, timeline: None });
     let error = match text.parse::<RestoreTarget>() {

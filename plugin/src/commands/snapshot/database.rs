@@ -14,35 +14,64 @@ use muster_bolt::has_magic;
 use muster_bolt::snapshot_hash::SnapshotHash;
 use muster_snapshot::{UnpackError, UnpackOptions, unpack};
 
-use crate::commands::snapshot::{connect, receive};
+use super::{connect, receive};
 use crate::kubernetes::ApiAccess;
 
 /// Bytes that are written at a time. etcd sends parts of 32 KiB.
 const BUFFER: usize = 256 << 10;
 
+/// A snapshot that is being received.
+pub(crate) struct Download {
+    copy: BufWriter<File>,
+    hash: SnapshotHash,
+}
+
+impl Download {
+    /// # Errors
+    /// The copy cannot be created.
+    pub(crate) fn start() -> Result<Self> {
+        Ok(Self {
+            copy: BufWriter::with_capacity(BUFFER, unnamed_file()?),
+            hash: SnapshotHash::default(),
+        })
+    }
+
+    /// # Errors
+    /// The copy cannot be written.
+    pub(crate) fn push(&mut self, part: &[u8]) -> Result<()> {
+        self.hash.push(part);
+        self.copy.write_all(part).with_context(cannot_copy)
+    }
+
+    /// Returns the copy.
+    ///
+    /// # Errors
+    /// The snapshot is truncated or damaged, or the copy cannot be written.
+    pub(crate) fn finish(self) -> Result<File> {
+        self.hash.check()?;
+        let copy = self.copy.into_inner().map_err(IntoInnerError::into_error);
+        copy.with_context(cannot_copy)
+    }
+}
+
 /// Takes a snapshot of the cluster `name`. Returns the pod that provided it, and the copy.
 ///
 /// # Errors
 /// No member provides a complete snapshot, or the copy cannot be written.
-pub(super) async fn download(kubernetes: &ApiAccess, name: &str) -> Result<(String, File)> {
-    let mut copy = BufWriter::with_capacity(BUFFER, unnamed_file()?);
+pub(crate) async fn download(kubernetes: &ApiAccess, name: &str) -> Result<(String, File)> {
+    let mut download = Download::start()?;
     let (pod, mut client) = connect(kubernetes, &Names::new(name)).await?;
-    let mut hash = SnapshotHash::default();
-    let received = receive(&mut client, |part| {
-        hash.push(part);
-        copy.write_all(part).with_context(cannot_copy)
-    });
-    let verified = received.await.and_then(|()| Ok(hash.check()?));
-    verified.with_context(|| format!("the snapshot of {pod} failed"))?;
-    let copy = copy.into_inner().map_err(IntoInnerError::into_error);
-    Ok((pod, copy.with_context(cannot_copy)?))
+    let received = receive(&mut client, |part| download.push(part)).await;
+    let copy = received.and_then(|()| download.finish());
+    let copy = copy.with_context(|| format!("the snapshot of {pod} failed"))?;
+    Ok((pod, copy))
 }
 
 /// Opens the database in a snapshot file. Only a packed file or a pipe is copied.
 ///
 /// # Errors
 /// The file does not hold one intact database, or the copy cannot be written.
-pub(super) fn open(path: &Path, options: UnpackOptions) -> Result<File> {
+pub(crate) fn open(path: &Path, options: UnpackOptions) -> Result<File> {
     let file = File::open(path)?;
     let mut head = [0; 512];
     if file.read_exact_at(&mut head, 0).is_ok() && has_magic(&head) {

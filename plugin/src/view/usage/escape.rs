@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 
 /// The text of a key. Different keys have different texts.
-pub(super) fn escape(key: &[u8]) -> String {
+pub(crate) fn escape(key: &[u8]) -> String {
     let mut text = String::new();
     // A space at the end would be invisible.
     let (key, end) = key.split_at(key.len() - usize::from(key.ends_with(b" ")));
