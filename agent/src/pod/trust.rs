@@ -5,6 +5,7 @@
 
 mod authority;
 pub(crate) mod files;
+pub(crate) mod misfit;
 pub(crate) mod reload;
 
 use std::fmt;
@@ -53,6 +54,8 @@ pub(crate) enum Cause {
     FaultyCa(Certificate, &'static str),
     /// It is faulty itself, as this clause says.
     Faulty(String),
+    /// It does not fit its key or the pod, as this completes "the Secret has …".
+    Misfit(String),
 }
 
 impl fmt::Display for Unusable {
@@ -83,6 +86,11 @@ impl fmt::Display for Unusable {
                 verifier.folder()
             ),
             Cause::Faulty(fault) => write!(f, "{fails} {fault}; issue it again"),
+            Cause::Misfit(fault) => write!(
+                f,
+                "the {} Secret has {fault}; issue it again (docs/guides/etcd-chart.md#bring-your-certificates)",
+                self.certificate.folder()
+            ),
         }
     }
 }

@@ -8,6 +8,7 @@ pub mod algorithms;
 pub mod client;
 pub mod credentials;
 pub mod crypto;
+pub mod subject;
 
 use std::collections::VecDeque;
 use std::fmt::Display;

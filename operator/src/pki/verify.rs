@@ -8,15 +8,13 @@ use std::time::Duration;
 use k8s_openapi::jiff::Timestamp;
 use muster_api::digest;
 use muster_api::protocol::names::Certificate;
+use muster_http::subject::{Holder, Misfit, Required};
 use rustls::RootCertStore;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::CertifiedKey;
 use x509_cert::der::Decode;
-use x509_cert::der::oid::ObjectIdentifier;
-use x509_cert::ext::pkix::name::GeneralName;
-use x509_cert::ext::pkix::{ExtendedKeyUsage, SubjectAltName};
 
 use super::external::MOST_TRUSTED;
 use super::issue::{self, BACKDATED};
@@ -27,10 +25,6 @@ use super::rotation::{Authority, CaId, Leaf, Validity, later};
 const MOST_PARTS: usize = Certificate::ALL.len() * MOST_TRUSTED + 1;
 /// The maximum length of a chain: the leaf and its intermediates.
 const LONGEST_CHAIN: usize = 4;
-/// The maximum number of missing names that a message lists.
-const LISTED: usize = 3;
-/// The extended key usage `serverAuth`.
-const SERVER_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.1");
 const PEM_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
 const PEM_END: &str = "-----END CERTIFICATE-----";
 
@@ -80,8 +74,8 @@ pub(super) fn authorities(text: &str) -> Vec<TrustedCa> {
 pub(super) fn authority(certificate: &str, key: &str, name: &str) -> Option<Authority> {
     let chain = pair(certificate, key)?;
     let [certificate] = &chain[..] else { return None };
-    let Content { life, common_name, .. } = Content::read(certificate)?;
-    if common_name.as_deref() != Some(name) || !issue::can_sign(key) {
+    let Content { life, holder } = Content::read(certificate)?;
+    if holder.common_name.as_deref() != Some(name) || !issue::can_sign(key) {
         return None;
     }
     Some(Authority {
@@ -107,17 +101,8 @@ pub(super) enum Maker {
 pub(crate) enum VerifyError {
     #[error("has no matching certificate and key in tls.crt and tls.key")]
     Pair,
-    #[error("has a certificate with the common name {found:?}, but {wanted:?} is required")]
-    CommonName { found: String, wanted: String },
-    #[error(
-        "has a certificate that must not list DNS names or IP addresses, because etcd would check them on every \
-         connection"
-    )]
-    Named,
-    #[error("has a certificate that is not valid for {0}")]
-    Names(String),
-    #[error("has a certificate without the server auth usage")]
-    Use,
+    #[error("has a certificate {0}")]
+    Misfit(#[from] Misfit),
     #[error("has a certificate that lacks the client auth usage or is not signed by a CA in its ca.crt")]
     Signer,
     #[error("has a certificate that {0}")]
@@ -240,13 +225,13 @@ pub(super) fn life(certificate: &str) -> Option<Validity> {
 /// The DNS names and IP addresses of the first certificate in a PEM text, without any verification.
 pub(super) fn names(certificate: &str) -> Option<BTreeSet<String>> {
     let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;
-    Some(Content::read(&certificate)?.names)
+    Some(Holder::of(&certificate)?.names)
 }
 
 /// The subject that the first certificate in a PEM text has, without any verification. All of its names count as needed.
 pub(super) fn subject(certificate: &str) -> Option<Subject> {
     let certificate = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;
-    let Content { common_name, names, .. } = Content::read(&certificate)?;
+    let Holder { common_name, names, .. } = Holder::of(&certificate)?;
     let hosts = names.iter().filter(|name| name.parse::<IpAddr>().is_err());
     Some(Subject {
         common_name,
@@ -283,13 +268,7 @@ fn id(certificate: &CertificateDer<'_>) -> CaId {
 /// The fields of a certificate that are verified.
 struct Content {
     life: Validity,
-    common_name: Option<String>,
-    /// The DNS and IP address SANs.
-    names: BTreeSet<String>,
-    /// Whether there are no SANs of other types.
-    only_hosts: bool,
-    /// Whether the extended key usage is absent or includes `serverAuth`.
-    for_servers: bool,
+    holder: Holder,
 }
 
 impl Content {
@@ -301,64 +280,25 @@ impl Content {
             let seconds = i64::try_from(time.to_unix_duration().as_secs()).unwrap_or(i64::MAX);
             Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX)
         };
-        let common_name = parsed.subject().common_name().ok()?;
-        let names = parsed.get_extension::<SubjectAltName>().ok()?;
-        let names = names.map_or_else(Vec::new, |(_, names)| names.0);
-        let uses = parsed.get_extension::<ExtendedKeyUsage>().ok()?;
         Some(Self {
-            for_servers: uses.is_none_or(|(_, uses)| uses.0.contains(&SERVER_AUTH)),
             life: Validity {
                 begins: time(parsed.validity().not_before),
                 ends: time(parsed.validity().not_after),
             },
-            common_name: common_name.map(|name| name.value().into_owned()),
-            only_hosts: names.iter().all(|name| host_or_address(name).is_some()),
-            names: names.iter().filter_map(host_or_address).collect(),
+            holder: Holder::of(certificate)?,
         })
     }
 
     /// Checks that the certificate has what `subject` requires. Returns whether its names match exactly.
     fn is_for(&self, subject: &Subject) -> Result<bool, VerifyError> {
-        if subject.member {
-            let [found, wanted] =
-                [&self.common_name, &subject.common_name].map(|name| name.clone().unwrap_or_default());
-            if found != wanted {
-                return Err(VerifyError::CommonName { found, wanted });
-            }
-        }
-        if subject.needed.is_empty() && !self.names.is_empty() {
-            return Err(VerifyError::Named);
-        }
-        if subject.is_server() && !self.for_servers {
-            return Err(VerifyError::Use);
-        }
-        let is_named = |name: &str| {
-            let wildcard = name.split_once('.').map(|(_, rest)| format!("*.{rest}"));
-            self.names.contains(name) || wildcard.is_some_and(|wildcard| self.names.contains(&wildcard))
-        };
-        let mut missing = subject.needed.iter().map(String::as_str).filter(|name| !is_named(name));
-        let listed: Vec<&str> = missing.by_ref().take(LISTED).collect();
-        if !listed.is_empty() {
-            let more = match missing.count() {
-                0 => String::new(),
-                count => format!(" and {count} more"),
-            };
-            return Err(VerifyError::Names(format!("{}{more}", listed.join(", "))));
-        }
-        Ok(self.names == subject.names() && self.only_hosts && self.common_name == subject.common_name)
-    }
-}
-
-fn host_or_address(name: &GeneralName) -> Option<String> {
-    match name {
-        GeneralName::DnsName(name) => Some(name.to_string()),
-        GeneralName::IpAddress(bytes) => {
-            let bytes = bytes.as_bytes();
-            let v4 = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
-            let address = v4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));
-            address.ok().map(|address| address.to_string())
-        }
-        _ => None,
+        let holder = &self.holder;
+        let common_name = subject.common_name.as_deref().unwrap_or_default();
+        holder.check(Required {
+            common_name: subject.member.then_some(common_name),
+            names: &subject.needed,
+            is_server: subject.is_server(),
+        })?;
+        Ok(holder.names == subject.names() && holder.only_hosts && holder.common_name == subject.common_name)
     }
 }
 

@@ -14,6 +14,7 @@ use super::planned_restart;
 use super::task::Task;
 use crate::net::backoff::Backoff;
 use crate::pod::trust::files::{Files, UNPROVEN};
+use crate::pod::trust::misfit::{Place, find_misfit};
 use crate::pod::trust::reload::{Reload, Rotation, reload};
 use crate::pod::trust::{Cause, Unusable, find_unusable};
 use crate::sidecar::context::Context;
@@ -68,7 +69,7 @@ impl CertificateCheck {
         }
         self.checked_at = Some(view.now);
         let files = Files::read(&config.certificates, run_dir);
-        let found = find_unusable(&files, since_epoch());
+        let found = find_unusable(&files, since_epoch()).or_else(|| misfit(&self.ctx));
         if found.is_none() || found == self.last {
             self.confirmed.clone_from(&found);
         }
@@ -113,6 +114,21 @@ impl CertificateCheck {
 
 fn since_epoch() -> Duration {
     SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
+}
+
+/// The operator checks a certificate before it reaches the pods.
+fn misfit(ctx: &Context) -> Option<Unusable> {
+    if ctx.workload.settings().installer == Installer::Operator {
+        return None;
+    }
+    let config = &ctx.config;
+    let place = Place {
+        names: &config.names(),
+        namespace: &config.namespace,
+        domain: &config.dns_domain(),
+        seat: config.seat().ok()?,
+    };
+    find_misfit(&config.certificates, place)
 }
 
 fn due_reload(ctx: &Context, files: &Files) -> Option<Reload> {

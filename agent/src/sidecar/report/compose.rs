@@ -43,7 +43,12 @@ pub(super) fn compose(decided: Explanation, details: &Details, me: &Me) -> Expla
         None
     };
     let password_problem = details.password_problem.as_ref().map(ToString::to_string);
-    let certificate_problem = details.certificate_problem.as_ref().or(of_peer);
+    // In a copied namespace, the certificates are the original's too, and the cure for the volume replaces them.
+    let certificate_problem = if decided.reason == Some(Reason::WrongCluster) {
+        None
+    } else {
+        details.certificate_problem.as_ref().or(of_peer)
+    };
     let faults = [
         (Reason::VolumeFull, details.full_volume.as_ref()),
         (Reason::CertificateUnusable, certificate_problem),
@@ -145,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_goes_before_everything_but_a_hung_disk() {
+    fn a_certificate_goes_before_every_other_finding_but_a_hung_disk() {
         for (finding, reason) in [
             (Finding::Stuck, Reason::CertificateUnusable),
             (Finding::DiskStalled, Reason::DiskStalled),
@@ -158,6 +163,18 @@ mod tests {
             };
             assert_eq!(composed(Reason::Serving, "", &details).reason, Some(reason));
         }
+    }
+
+    #[test]
+    fn a_copied_volume_goes_before_its_copied_certificates() {
+        let details = Details {
+            certificate_problem: Some("another common name".into()),
+            ..Details::default()
+        };
+        assert_eq!(
+            composed(Reason::WrongCluster, "", &details).reason,
+            Some(Reason::WrongCluster)
+        );
     }
 
     #[test]

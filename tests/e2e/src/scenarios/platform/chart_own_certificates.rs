@@ -1,7 +1,7 @@
 //! The etcd chart with certificates that its user makes by hand, with OpenSSL.
 
 use anyhow::{Context as _, Result, ensure};
-use muster_api::Reason;
+use muster_api::{Names, Reason};
 
 use super::chart_certificates::MOUNT_SECONDS;
 use super::shell::{CHART_GUIDE, Shell, code};
@@ -15,6 +15,7 @@ use crate::wait::{holds, secs, until};
 #[rustfmt::skip]
 pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-brought-certificates", "the refusal of Bitnami's auth.client.existingSecret leads to settings with which that client gets in", brought).needs(&[Tool::Helm]),
+    scenario!(Hard, "chart-misfit-certificates", "a wrong common name and the address 0.0.0.0 are named, and the corrected certificates give a cluster", misfits).needs(&[Tool::Helm]).within(600),
     scenario!(Hard, "chart-faulty-ca", "a renewed CA without CA:TRUE is named, and a single member keeps serving", faulty_ca).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-damaged-ca", "so is a renewed ca.crt of two files that were joined without a newline", damaged_ca).needs(&[Tool::Helm]),
     scenario!(Hard, "chart-unverified-etcd", "an agent that could not verify its etcd does not restart it once ca.crt is corrected", unverified_etcd).needs(&[Tool::Helm]),
@@ -83,6 +84,43 @@ async fn with_own_ca(cx: &Ctx, size: u32) -> Result<(Shell<'_>, Cluster<'_>)> {
     shell.run(&format!("{INSTALL} --set {values}")).await?;
     cx.causes(Reason::CertificateUnusable);
     Ok((shell, filled(cx, size).await?))
+}
+
+async fn misfits(cx: &Ctx) -> Result<()> {
+    let shell = issue_certificates(cx).await?;
+    cx.causes(Reason::CertificateUnusable);
+    let member = Names::new("etcd").member_common_name(&cx.namespace);
+    let reissue = async |arguments: &str| {
+        let mount = "kubectl annotate pods --selector etcd.etcd.io/cluster=etcd --overwrite mounted=$(date +%s%N)";
+        let script = format!("{ISSUE}kubectl delete secret etcd-agent; issue etcd-agent {arguments}; sleep 1; {mount}");
+        shell.run_quietly(&script).await
+    };
+    reissue("etcd").await?;
+    let names = ["server", "peer", "agent"].map(|holder| format!("tls.secretNames.{holder}=etcd-{holder}"));
+    let install = format!(
+        "helm install etcd deploy/etcd-chart --set replicaCount=2,tls.mode=Secrets,{}",
+        names.join(",")
+    );
+    shell.run(&install).await?;
+    let is_named = async |words: &str| {
+        until(&format!("a seat to name {words}"), secs(MOUNT_SECONDS), async || {
+            let seats =
+                "kubectl muster status etcd -o json | jq -c '.seats[] | select(.reason == \"CertificateUnusable\")'";
+            let found = shell.run_quietly(seats).await?;
+            ensure!(found.contains(words), "{found}");
+            Ok(())
+        })
+        .await
+    };
+    is_named(&member).await?;
+    reissue(&format!("{member} subjectAltName=IP:0.0.0.0")).await?;
+    is_named("0.0.0.0").await?;
+    reissue(&member).await?;
+    cx.cluster("etcd")
+        .with_clients("client")
+        .converged(2, secs(180))
+        .await
+        .map(drop)
 }
 
 /// The script that renews the CA with its key and this extension.
