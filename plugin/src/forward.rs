@@ -205,7 +205,7 @@ async fn login(kubernetes: &ApiAccess, pod: &Pod) -> Result<Option<ConnectOption
 }
 
 /// The Secret and the key from which a projected volume gets the file at `path`.
-fn source<'a>(pod: &'a Pod, volume: &str, path: &str) -> Option<(&'a str, &'a str)> {
+pub(crate) fn source<'a>(pod: &'a Pod, volume: &str, path: &str) -> Option<(&'a str, &'a str)> {
     let volume = pod
         .spec
         .as_ref()?

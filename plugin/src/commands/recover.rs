@@ -2,15 +2,18 @@
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use k8s_openapi::api::core::v1::Pod;
 use muster_api::HexId;
 use muster_api::crd::status::{MINIMUM_AGENT, SeatStatus};
 use muster_api::gate::{Act, Holders};
 use muster_api::protocol::image::{ETCDUTL, GUIDE};
+use muster_api::protocol::names::{PASSWORD_VOLUME, ROOT_PASSWORD, TLS_VOLUME};
 
 use self::request::{StoredRecord, recoverable, recovery_in_progress};
 use self::survivors::Volume;
 use super::why::seat_name;
 use crate::confirm::confirm;
+use crate::forward::source;
 use crate::gate;
 use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look};
@@ -64,6 +67,12 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
     let name = &arguments.name;
     let mut planned = plan(kubernetes, arguments, print).await?;
     let seat = planned.chosen.seat.clone();
+    let look = &planned.look;
+    let pod = look.names.seat_of_pod(&seat).and_then(|number| look.pods.get(&number));
+    let auth = look.cluster.status.as_ref().and_then(|status| status.auth.as_ref());
+    if let Some(notice) = pod.and_then(|pod| password_notice(pod, auth.is_some_and(|auth| auth.enabled))) {
+        print(&notice)?;
+    }
     if !arguments.yes {
         print(&format!(
             "\nThis recovers {name} in namespace {} from the data of {seat}. Writes that only other members have are lost.\n\
@@ -97,6 +106,20 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
     print(&format!(
         "Recovered {name} from the data of {seat}, with cluster ID {successor}. {rest}\nFollow the progress with {}.\n",
         kubernetes.kubectl.muster(&format!("status {name} --watch"))
+    ))
+}
+
+/// Says which password root has after a recovery in this pod. Without a quorum, nobody can log in to see whether that is a change.
+fn password_notice(pod: &Pod, has_auth: bool) -> Option<String> {
+    // The pods of an EtcdCluster with TLS have this file even without authentication.
+    let beside_certificates = if has_auth {
+        source(pod, TLS_VOLUME, ROOT_PASSWORD)
+    } else {
+        None
+    };
+    let (secret, _) = source(pod, PASSWORD_VOLUME, "password").or(beside_certificates)?;
+    Some(format!(
+        "\nRoot gets the password in the Secret {secret}. If it was changed with etcdctl, clients that use that one are locked out.\n"
     ))
 }
 
@@ -287,5 +310,22 @@ mod tests {
         let warning = unsupported_agent(&seats, "db-0").unwrap();
         assert!(warning.contains("db-0 is older than 0.6.0"), "{warning}");
         assert_eq!(unsupported_agent(&seats, "db-1"), None);
+    }
+
+    #[test]
+    fn a_cluster_with_a_password_is_told_which_one_root_gets() {
+        let notice = |volume: &str, path: &str, has_auth| {
+            let secret = serde_json::json!({ "name": "own", "items": [{ "key": "password", "path": path }] });
+            let volume = serde_json::json!({ "name": volume, "projected": { "sources": [{ "secret": secret }] } });
+            let pod = serde_json::json!({ "spec": { "containers": [], "volumes": [volume] } });
+            password_notice(&serde_json::from_value(pod).unwrap(), has_auth)
+        };
+        assert!(
+            notice(PASSWORD_VOLUME, "password", false)
+                .unwrap()
+                .contains("Secret own.")
+        );
+        assert!(notice(TLS_VOLUME, ROOT_PASSWORD, true).is_some());
+        assert_eq!(notice(TLS_VOLUME, ROOT_PASSWORD, false), None);
     }
 }
