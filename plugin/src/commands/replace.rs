@@ -23,6 +23,7 @@ use crate::kubernetes::ApiAccess;
 use crate::look::{ClusterLook, look, look_until};
 use crate::objects::pvc;
 use crate::output::{print, tell};
+use crate::release::any_cluster;
 use crate::repairs;
 use crate::view::detail::ClusterDetail;
 use crate::view::seat::SeatLine;
@@ -43,12 +44,16 @@ const REJOIN_TIMEOUT: Duration = Duration::from_secs(1_800);
 #[command(after_help = "\
 Examples:
   kubectl muster replace db 2
-  kubectl muster replace db 2 --yes --wait && kubectl muster replace db 1 --yes --wait")]
+  kubectl muster replace db --all      one at a time, as after a change of the StorageClass")]
 pub(crate) struct ReplaceArguments {
     /// Name of the EtcdCluster
     name: String,
     /// Pod ordinal or name
-    seat: String,
+    #[arg(required_unless_present = "all")]
+    seat: Option<String>,
+    /// Replace all seats from the highest down, and wait for each. It stops at the first failure
+    #[arg(long, conflicts_with = "seat")]
+    all: bool,
     /// Do not ask for confirmation. Required without a terminal
     #[arg(long)]
     yes: bool,
@@ -91,10 +96,9 @@ fn voters(look: &ClusterLook) -> Vec<String> {
     seats.map(|seat| look.names.pod(seat)).collect()
 }
 
-async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Plan> {
-    let name = &arguments.name;
+async fn plan(kubernetes: &ApiAccess, name: &str, seat: &str) -> Result<Plan> {
     let look = look(kubernetes, name).await?;
-    let seat = seat_name(&look, &arguments.seat)?;
+    let seat = seat_name(&look, seat)?;
     let number = look.names.seat_of_pod(&seat).context("no such seat")?;
     let claim = look.names.claim(number);
     let way = order::way(kubernetes, &look, number).await?;
@@ -120,9 +124,21 @@ async fn plan(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<Pl
 }
 
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<()> {
+    if let Some(seat) = &arguments.seat {
+        return replace(kubernetes, arguments, seat).await;
+    }
+    let seats = any_cluster(kubernetes, &arguments.name).await?.spec.seats();
+    ensure!(seats > 0, "{} has no seats, because its size is 0", arguments.name);
+    for seat in (0..seats).rev() {
+        replace(kubernetes, arguments, &seat.to_string()).await?;
+    }
+    Ok(())
+}
+
+async fn replace(kubernetes: &ApiAccess, arguments: &ReplaceArguments, seat: &str) -> Result<()> {
     let name = &arguments.name;
     if !arguments.yes {
-        ask_first(kubernetes, arguments).await?;
+        ask_first(kubernetes, name, seat).await?;
     }
     // After the confirmation: another member may have failed while the prompt was open.
     let Plan {
@@ -132,7 +148,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         way,
         mut permits,
         ..
-    } = plan(kubernetes, arguments).await?;
+    } = plan(kubernetes, name, seat).await?;
     if arguments.yes {
         warn_of_only_copy(kubernetes, &look, &seat).await;
     }
@@ -167,14 +183,14 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
         }
         Way::Delete => delete_seat(kubernetes, &look, &seat, &permits).await?,
     }
-    if outdated.is_some() {
+    if outdated.is_some() && !arguments.all {
         tell("The other seats keep their old volumes until you replace them, one at a time");
     }
     let down = others_down(&look, &seat);
     for other in &down {
         tell(&next_replacement(&look, other));
     }
-    if arguments.wait {
+    if arguments.wait || arguments.all {
         wait_for_successor(kubernetes, &look, &seat, down.is_empty()).await?;
         return print(&format!("{seat} has rejoined as a new member with a new volume.\n"));
     }
@@ -185,8 +201,8 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &ReplaceArguments) ->
 }
 
 /// Says what would be deleted, and waits for the confirmation.
-async fn ask_first(kubernetes: &ApiAccess, arguments: &ReplaceArguments) -> Result<()> {
-    let Plan { seat, claim, look, .. } = plan(kubernetes, arguments).await?;
+async fn ask_first(kubernetes: &ApiAccess, name: &str, seat: &str) -> Result<()> {
+    let Plan { seat, claim, look, .. } = plan(kubernetes, name, seat).await?;
     print(&format!(
         "This deletes pod {seat} and PVC {claim}, with any data on it, including data that was set aside, in namespace {}.\n\
              {seat} then rejoins as a new member and replicates the data from the others.\n",

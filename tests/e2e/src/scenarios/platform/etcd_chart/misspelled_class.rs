@@ -53,7 +53,6 @@ fn script(cx: &Ctx) -> Result<String> {
         .replace("--set ", "--set etcd.")
         .replace("=encrypted", &format!("={MISSPELLED}"))
         .replace(" etcd ", " shop-etcd ")
-        .replace("=etcd ", "=shop-etcd ")
         .replace("muster replace", "muster replace --yes"))
 }
 
