@@ -59,6 +59,8 @@ pub(crate) enum BackupCommand {
         #[arg(value_name = "ADDR:PORT")]
         address: SocketAddr,
     },
+    /// Do nothing until stopped, so that the kubectl plugin can run `fetch` or `list` in this pod
+    Wait,
     /// Download a saved snapshot to a file, in the format of `etcdctl snapshot save`
     Fetch(FetchArguments),
     /// List the saved snapshots, and the ranges and gaps of continuous backups
@@ -348,7 +350,10 @@ pub(crate) struct FetchArguments {
     /// Accept a snapshot from another tool even if its hash is missing or wrong, as in a copy of member/snap/db
     #[arg(long, conflicts_with = "latest_of")]
     pub(crate) skip_hash_check: bool,
-    /// Output file, which must not exist yet
+    /// Read the age identity from standard input, up to its end or a NUL byte, in place of the one in --settings
+    #[arg(long)]
+    pub(crate) identity_from_stdin: bool,
+    /// Output file, which must not exist yet, or - for standard output
     pub(crate) file: PathBuf,
 }
 

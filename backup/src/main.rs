@@ -98,6 +98,10 @@ async fn run(command: BackupCommand, patience: Duration) -> Result<(), BackupErr
         }
         BackupCommand::Install { folder } => commands::install::run(&folder),
         BackupCommand::Probe { address } => commands::probe::run(address).await,
+        BackupCommand::Wait => {
+            shutdown.cancelled().await;
+            Ok(())
+        }
         BackupCommand::Fetch(arguments) => {
             let fetched = unless(&shutdown, commands::fetch::run(&arguments, patience)).await?;
             let source = SnapshotSource {
