@@ -7,8 +7,8 @@ use clap::error::ErrorKind;
 use clap::{Command, CommandFactory as _, Parser, Subcommand};
 
 use crate::commands::{
-    backup, backups, complete, defrag, doctor, etcdctl, events, hibernate, members, promote_leader, recover, replace,
-    report, restart, restore, rollback, snapshot, status, usage, why,
+    backup, backups, complete, defrag, doctor, etcdctl, events, export, hibernate, members, promote_leader, recover,
+    replace, report, restart, restore, rollback, snapshot, status, undelete, usage, why,
 };
 use crate::kubernetes::ConnectFlags;
 use crate::output::print;
@@ -58,6 +58,8 @@ enum PluginCommand {
     Backup(backup::BackupArguments),
     Backups(backups::BackupsArguments),
     Rollback(rollback::RollbackArguments),
+    Undelete(undelete::UndeleteArguments),
+    Export(export::ExportArguments),
     Doctor(doctor::DoctorArguments),
     Report(report::ReportArguments),
     Defrag(defrag::DefragArguments),
@@ -129,6 +131,8 @@ pub(crate) async fn run() -> Result<i32> {
         PluginCommand::Backup(arguments) => backup::run(&kubernetes.await?, &arguments).await?,
         PluginCommand::Backups(arguments) => backups::run(&kubernetes.await?, &arguments).await?,
         PluginCommand::Rollback(arguments) => rollback::run(&kubernetes.await?, &arguments).await?,
+        PluginCommand::Undelete(arguments) => undelete::run(&kubernetes.await?, arguments).await?,
+        PluginCommand::Export(arguments) => export::run(&kubernetes.await?, &arguments).await?,
         PluginCommand::Doctor(arguments) => return doctor::run(&kubernetes.await?, &arguments).await,
         PluginCommand::Report(arguments) => report::run(&kubernetes.await?, &arguments).await?,
         PluginCommand::Defrag(arguments) => defrag::run(&kubernetes.await?, &arguments).await?,

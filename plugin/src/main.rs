@@ -32,6 +32,7 @@ mod postponed_compaction;
 mod proxy;
 mod release;
 mod repairs;
+mod store_pod;
 mod text;
 mod view;
 

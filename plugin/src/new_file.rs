@@ -13,6 +13,8 @@ use tempfile::NamedTempFile;
 pub(crate) struct NewFile {
     path: PathBuf,
     file: NamedTempFile,
+    /// Whether it takes the place of a file that exists.
+    replaces: bool,
 }
 
 impl NewFile {
@@ -21,14 +23,27 @@ impl NewFile {
     /// # Errors
     /// `path` already exists, or its folder is not writable.
     pub(crate) fn create(path: &Path) -> Result<Self> {
+        ensure!(
+            !path.exists(),
+            "{} already exists. Remove it or choose another name",
+            path.display()
+        );
+        Self::start(path, false)
+    }
+
+    /// The same for a `path` that may exist. Its present content stays until the new one is complete.
+    ///
+    /// # Errors
+    /// The folder is not writable.
+    pub(crate) fn replace(path: &Path) -> Result<Self> {
+        Self::start(path, true)
+    }
+
+    fn start(path: &Path, replaces: bool) -> Result<Self> {
         let shown = path.display();
         let name = path
             .file_name()
             .with_context(|| format!("{shown} is not a file name"))?;
-        ensure!(
-            !path.exists(),
-            "{shown} already exists. Remove it or choose another name"
-        );
         let mut hidden = OsString::from(".");
         hidden.push(name);
         let file = tempfile::Builder::new()
@@ -38,6 +53,7 @@ impl NewFile {
         Ok(Self {
             path: path.to_owned(),
             file: file.with_context(|| format!("cannot write {shown}"))?,
+            replaces,
         })
     }
 
@@ -49,7 +65,11 @@ impl NewFile {
         let kept = || {
             self.file.as_file().sync_all()?;
             let size = self.file.as_file().metadata()?.len();
-            self.file.persist_noclobber(&self.path).map_err(|error| error.error)?;
+            if self.replaces {
+                self.file.persist(&self.path)?;
+            } else {
+                self.file.persist_noclobber(&self.path)?;
+            }
             // The rename is durable only once the folder is synced.
             File::open(folder(&self.path))?.sync_all()?;
             io::Result::Ok(size)

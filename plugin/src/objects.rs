@@ -226,7 +226,7 @@ impl std::fmt::Display for ChartCluster {
         write!(
             f,
             "this command needs the operator, but {} is a release of the etcd chart. Use status, doctor, events, members, usage, \
-             etcdctl, snapshot, defrag, promote-leader, replace or recover, or hand the cluster over: see \
+             etcdctl, snapshot, backups, undelete, export, defrag, promote-leader, replace or recover, or hand the cluster over: see \
              docs/guides/etcd-chart.md",
             self.0.name_any()
         )

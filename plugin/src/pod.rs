@@ -105,7 +105,7 @@ async fn run(pods: &Api<Pod>, pod: &str, command: &[&str]) -> Result<ExecResult>
     })
 }
 
-async fn read(stream: Option<impl AsyncRead + Unpin>) -> Vec<u8> {
+pub(crate) async fn read(stream: Option<impl AsyncRead + Unpin>) -> Vec<u8> {
     let mut bytes = vec![];
     if let Some(mut stream) = stream {
         // A broken connection is detected through the missing status.
@@ -135,7 +135,7 @@ pub(crate) fn exit_code(status: Option<Status>) -> Result<i32> {
 }
 
 /// The last non-empty line, which has etcdctl's error. The lines before it are log output.
-fn last_words(text: &str) -> &str {
+pub(crate) fn last_words(text: &str) -> &str {
     let line = text.lines().rev().find(|line| !line.trim().is_empty());
     line.unwrap_or("failed without an error message").trim()
 }

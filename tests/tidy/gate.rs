@@ -35,6 +35,7 @@ const HARMLESS: &[(&str, &str)] = &[
     ),
     ("operator/src/cluster/status/mod.rs", "replicas: Some("),
     ("operator/src/k8s/patch.rs", "jobs.delete("),
+    ("plugin/src/store_pod/temporary.rs", "api.delete(&name"),
     (
         "plugin/src/commands/replace/claim_template.rs",
         "sets.delete(name, &orphaning)",

@@ -3,8 +3,9 @@
 use std::fs::File;
 
 use muster_bolt::Database;
+use prost::Message as _;
 
-use crate::error::Result;
+use crate::error::{ReplayError, Result};
 use crate::record::{self, META_BUCKET};
 
 /// The records of a snapshot.
@@ -25,6 +26,15 @@ pub struct StoredRecord<'a> {
     pub bytes: u64,
     /// True for a deletion.
     pub is_tombstone: bool,
+    /// True for a put with a lease.
+    pub is_leased: bool,
+}
+
+/// The value in `mvccpb.KeyValue`.
+#[derive(Clone, PartialEq, prost::Message)]
+struct StoredValue {
+    #[prost(bytes = "vec", tag = "5")]
+    value: Vec<u8>,
 }
 
 impl History {
@@ -61,7 +71,23 @@ impl History {
                 revision: record.revision,
                 bytes: record.bytes.len() as u64,
                 is_tombstone: record.is_tombstone,
+                is_leased: pair.lease != 0,
             });
+            Ok(())
+        })
+    }
+
+    /// Visits the key and the value of each put that `is_wanted` selects by its key and revision, oldest first.
+    ///
+    /// # Errors
+    /// The database is corrupt, or cannot be read.
+    pub fn values(&self, is_wanted: impl Fn(&[u8], i64) -> bool, mut visit: impl FnMut(&[u8], Vec<u8>)) -> Result<()> {
+        record::scan(&self.database, |record, pair| {
+            if !record.is_tombstone && is_wanted(&pair.key, record.revision) {
+                let stored = StoredValue::decode(record.value());
+                let stored = stored.map_err(|_| ReplayError::corrupt("a value cannot be decoded"))?;
+                visit(&pair.key, stored.value);
+            }
             Ok(())
         })
     }

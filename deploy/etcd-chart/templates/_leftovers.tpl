@@ -100,7 +100,7 @@ Issuer is back. It would also keep the earlier certificates under a new CA until
 {{- end }}
 {{- with $left }}
 REFUSED: An earlier release has left certificates, but the Secret {{ $ca }} with their CA does not exist, so their renewal would lock all clients out. Choose one of these:
-  To keep the clients' certificates valid, run `{{ $dropKey }}`, and then restore that Secret from your export (docs/getting-started/production-checklist.md#keep-what-a-rebuild-needs). If they are from another issuer, name that in VALUES.tls.issuerRef instead.
+  To keep the clients' certificates valid, run `{{ $dropKey }}`, and then restore that Secret from your export (docs/guides/rebuild.md). If they are from another issuer, name that in VALUES.tls.issuerRef instead.
   To start with a new CA, whose certificate the clients must load from {{ $name }}-client-issued, run `{{ $kubectl }} delete secret {{ join " " . }}`
 {{- end }}
 {{- else if .Capabilities.APIVersions.Has "cert-manager.io/v1" }}

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use clap::Args;
 use kube::ResourceExt as _;
 use muster_api::catalog::Catalog;
@@ -14,14 +14,15 @@ use serde::Serialize;
 
 use crate::archiver::{LISTING, catalogs};
 use crate::kubernetes::ApiAccess;
-use crate::objects::{can_exist, cluster, list};
+use crate::objects::{can_exist, cluster, list, needs_operator};
 use crate::output::{Form, for_programs, print};
+use crate::store_pod::{StorePod, cron_job_of_release};
 use crate::text::{Table, bytes, paragraph, value_or};
 
 /// Show what can be restored: snapshots, continuous ranges and gaps
 ///
 /// Lists the cluster's EtcdBackups. With a continuous schedule, it also asks the archiver for the content of the store, so
-/// you need no credentials for it.
+/// you need no credentials for it. For the etcd chart, a temporary Job lists the store.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -64,7 +65,15 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupsArguments) ->
     if !can_exist(name) {
         cluster(kubernetes, name).await?;
     }
-    crate::objects::needs_operator(kubernetes, name).await?;
+    if needs_operator(kubernetes, name).await.is_err() {
+        let catalog = catalog_of_release(kubernetes, name).await?;
+        let text = catalog.to_string();
+        let found = Inventory {
+            catalogs: BTreeMap::from([("chart".to_owned(), catalog)]),
+            ..Inventory::default()
+        };
+        return print(&for_programs(arguments.output, &found)?.unwrap_or(text));
+    }
     let stores = catalogs(kubernetes, name, LISTING);
     let (backups, schedules, answers) =
         tokio::try_join!(list(kubernetes), list::<EtcdBackupSchedule>(kubernetes), stores)?;
@@ -74,6 +83,23 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &BackupsArguments) ->
         cluster(kubernetes, name).await?;
     }
     print(&for_programs(arguments.output, &found)?.unwrap_or_else(|| found.text(name)))
+}
+
+/// Lists the store of a cluster of the etcd chart.
+async fn catalog_of_release(kubernetes: &ApiAccess, name: &str) -> Result<Catalog> {
+    let pod = StorePod::start(kubernetes, cron_job_of_release(kubernetes, name).await?).await?;
+    let arguments = [
+        "list".to_owned(),
+        "--output=json".to_owned(),
+        format!("{}/{name}", kubernetes.namespace),
+    ];
+    let mut output = Vec::new();
+    let listed = pod.run(kubernetes, &arguments, None, |part| {
+        output.extend_from_slice(part);
+        Ok(())
+    });
+    listed.await.context("cannot list the store")?;
+    serde_json::from_slice(&output).context("cannot parse the list of the store")
 }
 
 impl Inventory {

@@ -93,7 +93,7 @@ fn values(argument: &Arg) -> Candidates {
     let values = argument.get_possible_values();
     match argument.get_id().as_str() {
         "name" => Candidates::Clusters,
-        "kubeconfig" | "file" => Candidates::Files,
+        "kubeconfig" | "file" | "identity" => Candidates::Files,
         _ => Candidates::Words(values.iter().map(|value| value.get_name().to_owned()).collect()),
     }
 }

@@ -162,6 +162,12 @@ impl InheritedMetadata {
     }
 }
 
+/// Whether a deployment tool recognizes its objects by this label or annotation.
+#[must_use]
+pub fn is_tracking(key: &str) -> bool {
+    is_among(TRACKING, key)
+}
+
 fn is_among(keys: &[&str], key: &str) -> bool {
     let covers = |known: &&str| key == *known || (known.ends_with('/') && key.starts_with(known));
     keys.iter().any(covers)

@@ -62,7 +62,8 @@ pub const ARCHIVER_LABEL: &str = "etcd.etcd.io/archiver";
 /// Label of the pods that mount a store's PVC: a digest of its name, which may be too long for a label.
 pub const STORE_CLAIM: &str = "etcd.etcd.io/store-claim";
 /// Label of an EtcdBackup that a user created from a schedule's template. It has [`BACKUP_SCHEDULE`] only so that the
-/// schedule's selector finds it: the schedule neither reports nor prunes it.
+/// schedule's selector finds it: the schedule neither reports nor prunes it. On a schedule, it marks one that the plugin
+/// creates for a moment, to get the pod template for a store.
 pub const BACKUP_MANUAL: &str = "etcd.etcd.io/backup-manual";
 /// Label of finished EtcdBackups and their Jobs: the phase. The operator no longer watches them.
 pub const BACKUP_ENDED: &str = "etcd.etcd.io/backup-ended";

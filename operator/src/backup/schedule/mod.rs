@@ -13,7 +13,7 @@ use muster_api::crd::backup::EtcdBackup;
 use muster_api::crd::backup::continuous::is_failing;
 use muster_api::crd::backup::schedule::{EtcdBackupSchedule, EtcdBackupScheduleSpec, EtcdBackupScheduleStatus};
 use muster_api::crd::inherited::InheritedMetadata;
-use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL};
+use muster_api::protocol::names::{BACKUP_ENDED, BACKUP_MANUAL, BACKUP_SCHEDULE, BACKUP_SPEC, CLUSTER_LABEL};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -225,7 +225,8 @@ async fn apply_cron_job(
     };
     let reason = schedule.status.as_ref().and_then(|status| status.reason.as_deref());
     // Without a CronJob, this is the first time that the schedule meets its cluster, unless that CronJob was rejected.
-    if found.is_none() && reason != Some(Reason::RefusedByKubernetes.name()) {
+    let is_new = found.is_none() && reason != Some(Reason::RefusedByKubernetes.name());
+    if is_new && !schedule.labels().contains_key(BACKUP_MANUAL) {
         first_listing::request(context, &access, &name).await?;
     }
     let setting = observe::settings(context, &access, schedule.spec.template.job.as_ref()).await?;

@@ -43,6 +43,7 @@ fn usage(writes: &[Write], compact_revision: i64, selection: Selection, users: &
             revision,
             bytes: bytes.unwrap_or(TOMBSTONE),
             is_tombstone: bytes.is_none(),
+            is_leased: false,
         });
     }
     census.finish(users)

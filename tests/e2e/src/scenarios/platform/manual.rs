@@ -1,11 +1,13 @@
 //! The manual's commands, taken from its pages and run as a reader would run them.
 
 use anyhow::{Context as _, Result, ensure};
+use muster_api::protocol::names::START_EMPTY;
 
-use super::shell::{Shell, after_build, read_page};
+use super::production::store_credentials;
+use super::shell::{Shell, after_build, code, read_page};
 use crate::ctx::Ctx;
 use crate::page;
-use crate::scenario::{Scenario, Variant, scenario};
+use crate::scenario::{Scenario, Tool, Variant, scenario};
 use crate::wait::secs;
 
 pub(super) const SCENARIOS: &[Scenario] = &[
@@ -28,6 +30,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
         "the commands of the backup and restore guides, and the data in each cluster that they restore or roll back",
         backup_and_restore
     )
+    .needs(&[Tool::Versitygw])
     .within(600),
 ];
 
@@ -54,14 +57,20 @@ async fn tutorial(cx: &Ctx) -> Result<()> {
 async fn backup_and_restore(cx: &Ctx) -> Result<()> {
     let shell = reader(cx).await?;
     let cluster = cx.cluster("etcd");
-    cluster.create(3).await?;
+    // The bucket may have the backups of an earlier run.
+    let mut manifest = cluster.manifest(3);
+    manifest["metadata"]["annotations"][START_EMPTY] = "true".into();
+    cx.kubectl.apply(&manifest).await?;
+    cluster.converged(3, secs(180)).await?;
     cluster.put_data("before").await?;
+    store_credentials(cx).await?;
     follow(cx, &shell, "guides/backup.md").await?;
     let scheduled = "get etcdbackups --selector etcd.etcd.io/backup-schedule=nightly -o name";
     let scheduled = cx.kubectl.run_line(scheduled).await?;
     ensure!(scheduled.lines().count() == 1, "the schedule's backups: {scheduled:?}");
 
     cluster.put_data("after").await?;
+    shell.run(&code(cx, "guides/backup-stores.md", "identity.txt")?).await?;
     follow(cx, &shell, "guides/restore.md").await?;
     follow(cx, &shell, "guides/rollback.md").await?;
     for (name, size) in [("restored", 3), ("decrypted", 1), ("etcd", 3)] {
@@ -90,7 +99,8 @@ async fn follow(cx: &Ctx, shell: &Shell<'_>, name: &str) -> Result<()> {
             cx.watch.given_up("etcd");
             cx.watch.recovered("etcd");
         }
-        let found = shell.run(&step.script).await.with_context(|| name.to_owned())?;
+        let script = step.script.replace("BUCKET", &format!("backups/{}", cx.namespace));
+        let found = shell.run(&script).await.with_context(|| name.to_owned())?;
         if let Some(expected) = step.output {
             ensure!(
                 page::output_matches(&expected, &found),

@@ -31,6 +31,7 @@ mod pod_settings;
 mod pod_start_errors;
 mod production;
 mod rbac;
+mod rebuild;
 mod self_check;
 pub(super) mod shell;
 mod spec_additions;
@@ -69,7 +70,8 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     etcd_chart::edited_password::SCENARIOS,
     etcd_chart::password_tls::SCENARIOS,
     etcd_chart::policy::SCENARIOS,
-    etcd_chart::rebuild::SCENARIOS,
+    etcd_chart::restores::SCENARIOS,
+    rebuild::SCENARIOS,
     etcd_chart::SCENARIOS,
     chart_certificates::SCENARIOS,
     chart_lasting_ca::SCENARIOS,

@@ -1,8 +1,9 @@
-//! The manifest and the commands of docs/getting-started/production-checklist.md.
+//! The manifest of docs/getting-started/production-checklist.md, and its rebuild by the steps in its export.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
+use super::rebuild::{PAGE as REBUILD, replace_namespace};
 use super::shell::{Shell, code};
 use crate::bed::Bed;
 use crate::ctx::Ctx;
@@ -30,7 +31,7 @@ async fn production(cx: &Ctx) -> Result<()> {
     let shell = Shell::new(cx, &[]).await?;
     store_credentials(cx).await?;
     let (identity, recipient) = keys(cx).await?;
-    let bucket = format!("backups/{}", cx.namespace);
+    let bucket = format!("backups/{:x}", rand::random::<u64>());
     let manifest = code(cx, PAGE, "kind: EtcdCluster")?
         .replace("BUCKET", &bucket)
         .replace("RECIPIENT", &recipient);
@@ -46,26 +47,17 @@ async fn production(cx: &Ctx) -> Result<()> {
     run_schedule(cx, "nightly", "now").await?;
     client.put("/shop/later").await?;
     let before = shell.run_quietly(CREDENTIALS).await?;
-    shell.run(&code(cx, PAGE, "kubectl get secrets")?).await?;
+    shell.run(&code(cx, REBUILD, "kubectl muster export")?).await?;
 
     cx.kubectl.run_line(UNPROTECT).await?;
-    let delete = "kubectl delete etcdbackupschedule/nightly --cascade=foreground
-        kubectl delete etcdcluster/etcd
-        kubectl delete pvc,configmap,secret --selector etcd.etcd.io/cluster=etcd";
-    shell.run(delete).await?;
-    cx.watch.given_up("etcd");
+    replace_namespace(cx).await?;
 
-    let restore = code(cx, PAGE, "bootstrap:")?
-        .replace("BUCKET", &bucket)
-        .replace("NAMESPACE", &cx.namespace);
-    // The block is indented by three spaces on the page, and the spec's fields by two.
-    let restore = restore.replace("\n ", "\n");
-    let rebuilt = manifest.replacen("\nspec:\n", &format!("\nspec:\n  {}\n", restore.trim()), 1);
-    decrypt(cx, &shell, &identity).await?;
-    shell.run(&code(cx, PAGE, "kubectl create -f")?).await?;
-    apply(cx, &shell, &rebuilt).await?;
-    apply(cx, &shell, &manifest).await?;
-    shell.run(&code(cx, PAGE, "kubectl delete secret")?).await?;
+    let steps = shell.run("sed -n 's/^#   //p' etcd-export.yaml").await?;
+    let (create, clean_up) = steps.trim().rsplit_once('\n').context("the export has too few steps")?;
+    shell.run_quietly(&format!("echo {identity} >identity.txt")).await?;
+    shell.run(create).await?;
+    is_ready(cx, &shell).await?;
+    shell.run(clean_up).await?;
     let after = shell.run_quietly(CREDENTIALS).await?;
     ensure!(after == before, "the rebuilt cluster has other credentials");
     for key in ["/shop/saved", "/shop/later"] {
@@ -85,13 +77,6 @@ pub(super) async fn store_credentials(cx: &Ctx) -> Result<()> {
     secret(cx, "store-credentials", &store).await
 }
 
-/// Creates the Secret `identity` as the manual says.
-pub(super) async fn decrypt(cx: &Ctx, shell: &Shell<'_>, identity: &str) -> Result<()> {
-    shell.run_quietly(&format!("echo {identity} >identity.txt")).await?;
-    let copy = code(cx, "guides/backup-stores.md", "identity.txt")?;
-    shell.run(&copy).await.map(drop)
-}
-
 /// Applies the manifest, which must raise no warning, and waits for the cluster and its user.
 async fn apply(cx: &Ctx, shell: &Shell<'_>, manifest: &str) -> Result<()> {
     shell
@@ -99,6 +84,10 @@ async fn apply(cx: &Ctx, shell: &Shell<'_>, manifest: &str) -> Result<()> {
             "kubectl apply --warnings-as-errors -f - <<'EOF'\n{manifest}EOF"
         ))
         .await?;
+    is_ready(cx, shell).await
+}
+
+async fn is_ready(cx: &Ctx, shell: &Shell<'_>) -> Result<()> {
     cx.cluster("etcd").converged(3, secs(180)).await?;
     let user = "kubectl wait etcdcluster/etcd --for=jsonpath='{.status.users[0].ready}'=true --timeout=3m";
     shell.run(user).await.map(drop)

@@ -85,10 +85,11 @@ pub(super) async fn on_a_share(cx: &Ctx) -> Result<()> {
     let owners = on_the_share(cx, list_owners).await?;
 
     run_schedule(cx, "shop-etcd-snapshotter", "first").await?;
-    let list = shell::code(cx, "guides/etcd-chart-recovery.md", "kubectl create job list")?;
-    let own = format!(r#"["list", "{}/shop-etcd"]"#, cx.namespace);
-    let list = list.replace(r#"["list"]"#, &own).replace("cronjob/", "cronjob/shop-");
-    let listed = Shell::new(cx, &[]).await?.run(&list).await?;
+    let list = shell::code(cx, "guides/etcd-chart-recovery.md", "kubectl muster backups")?;
+    let listed = Shell::new(cx, &[])
+        .await?
+        .run(&list.replace(" etcd", " shop-etcd"))
+        .await?;
     ensure!(listed.contains(&format!("{}/shop-etcd/", cx.namespace)), "{listed}");
     discard(&release).await?;
     let file = "etcd.startFromSnapshot.enabled=true,etcd.startFromSnapshot.snapshotFilename=db-early";

@@ -1,57 +1,21 @@
-//! The guides' steps from an install to a restore in a new namespace of the same name.
+//! Restores of the etcd chart with long names, and from an upload.
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::first_install::{PASSWORD_GUIDE, READ_PASSWORD, shell};
+use super::first_install::shell;
 use super::outages::store;
 use crate::ctx::Ctx;
-use crate::helm::first_offer;
-use crate::namespace;
 use crate::scenario::{Scenario, Tool, scenario};
-use crate::scenarios::platform::shell::{Shell, after_build, code};
+use crate::scenarios::platform::rebuild::replace_namespace;
 use crate::scenarios::shared::backups::run_schedule;
 use crate::scenarios::shared::long_names::{longest_name, longest_namespace};
-use crate::scenarios::shared::tls;
 use crate::wait::{secs, until};
 
 #[rustfmt::skip]
 pub(crate) const SCENARIOS: &[Scenario] = &[
-    scenario!(Hard, "chart-rebuild", "the README's cluster is restored with the saved values and Secrets, and its client keeps its certificate", with_tls).needs(&[Tool::Helm, Tool::CertManager, Tool::Versitygw]).within(600),
-    scenario!(Hard, "chart-rebuild-password", "the same with a password that the values file lacks", with_password).needs(&[Tool::Helm, Tool::CertManager, Tool::Versitygw]).within(600),
     scenario!(Hard, "chart-long-names", "a snapshot and a restore with TLS and the longest names of a release and a namespace", long_names).needs(&[Tool::Helm, Tool::CertManager, Tool::Versitygw]).within(600),
     scenario!(Hard, "chart-restore-upload", "a restore that waits takes no snapshot without the root password", upload).needs(&[Tool::Helm, Tool::CertManager]),
 ];
-
-const PAGE: &str = "guides/etcd-chart-recovery.md";
-
-async fn with_tls(cx: &Ctx) -> Result<()> {
-    let shell = shell(cx, "4").await?;
-    shell.run(&after_build(cx, "make push")?).await?;
-    let cluster = cx.cluster("etcd").with_clients("etcd-client-issued");
-    cluster.put_data("before").await?;
-    let client = tls::secret(cx, "etcd-client-issued").await?;
-    save_and_lose(cx, &shell).await?;
-    shell.run(&code(cx, PAGE, "startFromSnapshot: {")?).await?;
-    cluster.converged(3, secs(60)).await?;
-    tls::reads_data(&cluster, &client).await
-}
-
-async fn with_password(cx: &Ctx) -> Result<()> {
-    let shell = shell(cx, "4").await?;
-    shell.run(&code(cx, PASSWORD_GUIDE, "helm install")?).await?;
-    let password = shell.run(READ_PASSWORD).await?;
-    let cluster = cx.cluster("etcd").without_tls().with_password(&password);
-    cluster.put_data("before").await?;
-    save_and_lose(cx, &shell).await?;
-    shell.run("cp snapshots.yaml etcd-values.yaml").await?;
-    let restore = code(cx, PAGE, "startFromSnapshot: {")?;
-    let offer = first_offer(&shell.refusal(&restore).await?)?;
-    shell
-        .run(&restore.replace("--wait", &format!("--wait {offer}")))
-        .await?;
-    cluster.converged(3, secs(60)).await?;
-    cluster.check_data("before").await
-}
 
 async fn long_names(cx: &Ctx) -> Result<()> {
     let there = longest_namespace(cx).await?;
@@ -73,32 +37,6 @@ async fn long_names(cx: &Ctx) -> Result<()> {
     shell.run(&format!("{} --set {start}", install(&copy))).await?;
     let clients = format!("{copy}-client-issued");
     there.cluster(&copy).with_clients(&clients).check_data("before").await
-}
-
-/// Schedules snapshots and keeps what the guide says. Then replaces the namespace with one that has only the kept Secrets.
-async fn save_and_lose(cx: &Ctx, shell: &Shell<'_>) -> Result<()> {
-    store(cx).await?;
-    let values = code(cx, PAGE, "disasterRecovery:")?;
-    let values = values.replace("BUCKET/PREFIX", &format!("backups/{:x}", rand::random::<u64>()));
-    let values = values.replace("*/30 * * * *", "0 0 29 2 *");
-    shell.run(&format!("cat >snapshots.yaml <<'EOF'\n{values}EOF")).await?;
-    shell.run(&code(cx, PAGE, "helm get values")?).await?;
-    run_schedule(cx, "etcd-snapshotter", "once").await?;
-    let export = code(cx, "getting-started/production-checklist.md", "kubectl get secrets")?;
-    shell.run(&export).await?;
-
-    replace_namespace(cx).await?;
-    cx.step("an export that fails keeps the earlier file");
-    shell.refusal(&export).await?;
-    store(cx).await?;
-    shell.run(&code(cx, PAGE, "kubectl create -f etcd")?).await.map(drop)
-}
-
-async fn replace_namespace(cx: &Ctx) -> Result<()> {
-    cx.kubectl.run_line("delete jobs --all").await?;
-    namespace::remove(cx).await?;
-    cx.watch.given_up("etcd");
-    namespace::create(cx).await
 }
 
 async fn upload(cx: &Ctx) -> Result<()> {
