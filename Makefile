@@ -86,8 +86,8 @@ fix: generate ## format the code and write the generated files
 
 .PHONY: generate
 generate: ## write deploy/ (the CRDs, the manifests, the chart's data files) and the list of reasons in docs/reference/
-	@$(call program,muster-operator)
-	target/debug/muster-operator generate --dir deploy
+	@$(call program,muster-generate)
+	target/debug/muster-generate
 
 .PHONY: golden
 golden: ## regenerate all golden files, by running the product's unit tests; review the diff before you commit it
@@ -128,8 +128,8 @@ verify-docs:
 .PHONY: verify-generated
 verify-generated:
 	$(call say,verify: generated files)
-	@$(call program,muster-operator)
-	target/debug/muster-operator generate --dir deploy --check
+	@$(call program,muster-generate)
+	target/debug/muster-generate --check
 
 .PHONY: verify-shell
 verify-shell:

@@ -54,7 +54,7 @@ reports_errors() {
 	muster-agent) arguments=(install "$nowhere") ;;
 	# Outside a pod, it finds no agent.
 	muster-launcher) arguments=(defrag) ;;
-	muster-operator) arguments=(generate --dir "$nowhere") ;;
+	muster-operator) arguments=(certificates --namespace any --duration never) ;;
 	muster-backup) arguments=(list --store "file://$nowhere") ;;
 	*) return 0 ;;
 	esac

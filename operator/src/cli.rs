@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{Args, Parser, Subcommand};
 use muster_api::protocol::names;
 use muster_api::values::version::{DEFAULT_REPOSITORY, is_repository};
 
@@ -32,8 +31,6 @@ pub struct Arguments {
 pub enum Task {
     /// Run the operator.
     Run(Settings),
-    /// Generate the manifests and reference pages for this release.
-    Generate(Generate),
     /// Print Secrets with new certificates, for a cluster that runs without the operator.
     Certificates(NewCertificates),
 }
@@ -126,42 +123,6 @@ impl Settings {
             named => Some(named.to_owned()),
         }
     }
-}
-
-/// Manifests to write, and their folder.
-#[derive(Debug, Clone, Args)]
-pub struct Generate {
-    /// Print this manifest to standard output. Default: write all files to --dir and --docs.
-    #[arg(value_enum)]
-    pub manifest: Option<Manifest>,
-    /// Directory for the manifests and the Helm chart.
-    #[arg(long, default_value = "deploy")]
-    pub dir: PathBuf,
-    /// Documentation directory, which contains reference/api.md and reference/conditions-and-reasons.md.
-    #[arg(long, default_value = "docs")]
-    pub docs: PathBuf,
-    /// Write nothing, and fail if a generated file is out of date.
-    #[arg(long)]
-    pub check: bool,
-}
-
-/// A generated manifest.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Manifest {
-    /// The CRDs.
-    Crd,
-    /// The namespace, CRDs, admission policies and operator.
-    Install,
-    /// The operator, watching all namespaces.
-    Operator,
-    /// The operator, watching only its own namespace.
-    OneNamespace,
-    /// The admission policies that restrict the operator to its own objects.
-    Policy,
-    /// An etcd cluster that runs without the operator or the CRDs.
-    NoOperator,
-    /// An etcd cluster with TLS that runs without the operator or the CRDs.
-    NoOperatorTls,
 }
 
 #[cfg(test)]

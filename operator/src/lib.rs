@@ -4,12 +4,16 @@
 //! and the order in which they may import each other.
 
 mod backup;
+pub mod certificates;
 pub mod cli;
 mod cluster;
-pub mod generate;
 mod k8s;
 mod pki;
 pub mod run;
 mod runtime;
+pub mod samples;
+#[cfg(test)]
+mod tests;
+pub mod yaml;
 
 pub use runtime::logs;

@@ -2,7 +2,7 @@
 
 use clap::Parser;
 use muster_operator::cli::{Arguments, Task};
-use muster_operator::{generate, logs, run};
+use muster_operator::{certificates, logs, run};
 
 // Two threads: see `run::run`.
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
@@ -13,7 +13,9 @@ async fn main() -> anyhow::Result<()> {
             muster_http::crypto::install();
             run::run(settings).await
         }
-        Task::Generate(request) => generate::run(&request),
-        Task::Certificates(wanted) => generate::print_certificates(&wanted),
+        Task::Certificates(wanted) => {
+            print!("{}", certificates::text(&wanted)?);
+            Ok(())
+        }
     }
 }

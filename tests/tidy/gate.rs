@@ -52,7 +52,7 @@ const WITNESSES: &[&str] = &[
 pub(crate) fn permits(file: &File) -> Complaints {
     let is_test = file.path.contains("/tests/");
     if !file.is_in(&["agent/src/upgrade_check/", "operator/src/", "plugin/src/"])
-        || file.is_in(&["operator/src/generate/"])
+        || file.is_in(&["operator/src/samples/"])
         || is_test
     {
         return vec![];

@@ -34,7 +34,7 @@ const LAYERS: &[Layers] = &[
     Layers {
         program: "operator/src/",
         parent: &[],
-        order: "run, generate > cli > cluster > backup > runtime > pki, k8s",
+        order: "run, certificates, samples > cli > cluster > backup > runtime > pki, k8s, yaml",
     },
     Layers {
         program: "operator/src/",

@@ -16,7 +16,7 @@ pub(crate) const USER: i64 = 65532;
 
 /// The security context of a non-root pod. The etcd image runs as root by default, so the pod sets a UID unless the
 /// platform assigns one.
-pub(crate) fn unprivileged(users: Users) -> PodSecurityContext {
+pub fn unprivileged(users: Users) -> PodSecurityContext {
     let user = match users {
         Users::OfPod => Some(USER),
         Users::OfPlatform => None,
@@ -36,7 +36,7 @@ pub(crate) fn unprivileged(users: Users) -> PodSecurityContext {
 }
 
 /// A container security context with no capabilities, no privilege escalation and a read-only root file system.
-pub(crate) fn confined() -> SecurityContext {
+pub fn confined() -> SecurityContext {
     SecurityContext {
         allow_privilege_escalation: Some(false),
         read_only_root_filesystem: Some(true),
@@ -49,13 +49,14 @@ pub(crate) fn confined() -> SecurityContext {
 }
 
 /// CPU and memory quantities for resource requests or limits.
-pub(crate) fn quantities(cpu: &str, memory: &str) -> BTreeMap<String, Quantity> {
+pub fn quantities(cpu: &str, memory: &str) -> BTreeMap<String, Quantity> {
     [("cpu", cpu), ("memory", memory)]
         .map(|(resource, quantity)| (resource.to_owned(), Quantity(quantity.to_owned())))
         .into()
 }
 
-pub(crate) fn port(name: &str, number: u16) -> ContainerPort {
+/// A named port of a container.
+pub fn port(name: &str, number: u16) -> ContainerPort {
     ContainerPort {
         name: Some(name.into()),
         container_port: number.into(),
@@ -64,7 +65,7 @@ pub(crate) fn port(name: &str, number: u16) -> ContainerPort {
 }
 
 /// An HTTP probe. `period` and `timeout` are in seconds.
-pub(crate) fn probe(path: &str, port: u16, period: i32, timeout: i32, failures: i32) -> Probe {
+pub fn probe(path: &str, port: u16, period: i32, timeout: i32, failures: i32) -> Probe {
     Probe {
         http_get: Some(HTTPGetAction {
             path: Some(path.into()),
@@ -108,7 +109,7 @@ pub(crate) fn file(key: &str, path: &str) -> KeyToPath {
 }
 
 /// An environment variable with a literal value.
-pub(crate) fn value(name: &str, value: &str) -> EnvVar {
+pub fn value(name: &str, value: &str) -> EnvVar {
     EnvVar {
         name: name.into(),
         value: Some(value.into()),
@@ -122,7 +123,7 @@ pub(crate) fn field(name: &str, path: &str) -> EnvVar {
 }
 
 /// The same for any selector of a field.
-pub(crate) fn downward(name: &str, selector: ObjectFieldSelector) -> EnvVar {
+pub fn downward(name: &str, selector: ObjectFieldSelector) -> EnvVar {
     let source = EnvVarSource {
         field_ref: Some(selector),
         ..EnvVarSource::default()

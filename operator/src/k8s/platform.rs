@@ -20,7 +20,7 @@ const RETRY_PERIOD: Duration = Duration::from_secs(1);
 
 /// Who chooses the UID and GIDs of a pod.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Users {
+pub enum Users {
     /// The pod's security context sets them.
     #[default]
     OfPod,

@@ -3,7 +3,7 @@
 use k8s_openapi::api::rbac::v1::{PolicyRule, RoleRef};
 
 /// A rule for the objects with these `names`, or for all objects if there are none.
-pub(crate) fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[&str]) -> PolicyRule {
+pub fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[&str]) -> PolicyRule {
     let owned = |texts: &[&str]| texts.iter().map(ToString::to_string).collect::<Vec<_>>();
     PolicyRule {
         api_groups: Some(vec![group.to_owned()]),
@@ -14,7 +14,8 @@ pub(crate) fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[&st
     }
 }
 
-pub(crate) fn role_ref(kind: &str, name: &str) -> RoleRef {
+/// A reference to a Role or a ClusterRole.
+pub fn role_ref(kind: &str, name: &str) -> RoleRef {
     RoleRef {
         api_group: "rbac.authorization.k8s.io".into(),
         kind: kind.into(),

@@ -14,12 +14,18 @@ use kube::runtime::watcher::Event;
 use kube::{Client, Resource};
 use serde_json::{Value, json};
 
-use crate::generate::crd::definitions;
+use crate::tests::deployed;
 
 /// The time at which every object is created, and to which golden files set all times.
 pub(crate) const TIME: &str = "2025-01-01T00:00:00Z";
 
-static CRDS: LazyLock<[Value; 3]> = LazyLock::new(|| definitions().map(|definition| json!(definition.spec)));
+static CRDS: LazyLock<Vec<Value>> = LazyLock::new(|| {
+    let definitions: Vec<Value> = deployed("crd.yaml", "CustomResourceDefinition");
+    definitions
+        .into_iter()
+        .map(|mut definition| definition["spec"].take())
+        .collect()
+});
 
 /// The objects of one namespace, by `RESOURCE/NAME`. Nothing is validated, and no controller runs.
 #[derive(Default)]

@@ -18,7 +18,8 @@ use crate::k8s::error::error_message;
 #[cfg(test)]
 mod tests;
 
-pub(crate) const NAME: &str = "muster-operator";
+/// The name of the Lease for leader election.
+pub const NAME: &str = "muster-operator";
 
 // `LEASE_DURATION`, `RENEW_DEADLINE` and `RETRY_PERIOD` are named after the settings of client-go's `leaderelection`.
 

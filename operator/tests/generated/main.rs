@@ -1,5 +1,4 @@
-//! What the operator generates: the manifests, their RBAC permissions, and the list of reasons.
+//! The RBAC permissions in the generated manifests, and the list of reasons.
 
-mod manifests;
 mod reasons;
 mod rights;

@@ -18,7 +18,7 @@ use crate::k8s::container::{port, probe};
 use crate::k8s::fields::matching;
 
 /// The name of [`ARCHIVER_PORT`], by which Prometheus finds it.
-pub(crate) const PORT_NAME: &str = "archiver";
+pub const PORT_NAME: &str = "archiver";
 /// The taints of a node that is down. Kubernetes would leave a pod there for 5 minutes, and etcd may compact by then.
 const NODE_DOWN: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 const NODE_DOWN_SECONDS: i64 = 15;

@@ -1,5 +1,6 @@
 //! Example and property tests of objects that the API server accepts but this release may be unable to decode.
 
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::JSONSchemaProps;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -10,7 +11,7 @@ use crate::cluster::build::prepared::prepare;
 use crate::cluster::observe::ObservedCluster;
 use crate::cluster::plan::plan;
 use crate::cluster::status::render_unreadable;
-use crate::generate::crd::definition;
+use crate::tests::deployed;
 
 mod arbitrary;
 
@@ -76,7 +77,8 @@ fn a_cluster_id_that_cannot_be_read_is_not_the_same_as_none() {
 }
 
 fn schema() -> JSONSchemaProps {
-    let mut versions = definition().spec.versions;
+    let mut definitions: Vec<CustomResourceDefinition> = deployed("crd.yaml", "CustomResourceDefinition");
+    let mut versions = definitions.remove(0).spec.versions;
     versions.remove(0).schema.unwrap().open_api_v3_schema.unwrap()
 }
 

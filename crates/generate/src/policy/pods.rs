@@ -10,7 +10,7 @@ use super::{list, policy, validation, writes};
 const TEMPLATE: &str = "object.spec.template";
 const REPEATED: &str = "object.spec.jobTemplate.spec.template";
 /// Annotations of pods with the AppArmor profile of a container. Kubernetes 1.30 has fields for it, too.
-pub(super) const APP_ARMOR: &str = "container.apparmor.security.beta.kubernetes.io/";
+const APP_ARMOR: &str = "container.apparmor.security.beta.kubernetes.io/";
 
 /// Capabilities that a container may add.
 const CAPABILITIES: &[&str] = &[

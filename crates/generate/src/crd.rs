@@ -35,7 +35,7 @@ pub(crate) fn definitions() -> [CustomResourceDefinition; 3] {
 }
 
 /// The definition of EtcdCluster.
-pub(crate) fn definition() -> CustomResourceDefinition {
+fn definition() -> CustomResourceDefinition {
     unobserved(bounded(EtcdCluster::crd()))
 }
 

@@ -3,9 +3,7 @@
 
 use k8s_openapi::api::rbac::v1::PolicyRule;
 use muster_api::protocol::names::GROUP;
-
-use crate::k8s::rbac;
-use crate::runtime::lease;
+use muster_operator::samples::{self, LEASE_NAME};
 
 /// The verbs for a kind that the operator watches and writes.
 const MANAGE: &[&str] = &["get", "list", "watch", "create", "patch"];
@@ -80,23 +78,18 @@ fn of_backups() -> Vec<PolicyRule> {
 /// The rights in the operator's own namespace.
 pub(super) fn of_lease() -> Vec<PolicyRule> {
     vec![
-        rbac::rule("coordination.k8s.io", &["leases"], &["get", "update"], &[lease::NAME]),
+        samples::rule("coordination.k8s.io", &["leases"], &["get", "update"], &[LEASE_NAME]),
         rule("coordination.k8s.io", &["leases"], &["create"]),
     ]
 }
 
 pub(super) fn rule(group: &str, resources: &[&str], verbs: &[&str]) -> PolicyRule {
-    rbac::rule(group, resources, verbs, &[])
+    samples::rule(group, resources, verbs, &[])
 }
 
 #[cfg(test)]
 mod tests {
-    use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-    use muster_api::crd::cluster::EtcdClusterSpec;
-
     use super::*;
-    use crate::cluster::build;
-    use crate::cluster::desired::tests::desired;
 
     /// Each group, resource and verb of a rule.
     fn single(rules: &[PolicyRule]) -> Vec<(String, String, String)> {
@@ -115,10 +108,7 @@ mod tests {
     /// Kubernetes refuses a Role with rights that its author lacks, unless the author may `escalate`.
     #[test]
     fn the_operator_has_what_it_gives_to_agents() {
-        let cluster = desired("db", &EtcdClusterSpec::of_size(3))
-            .unwrap()
-            .owned_by(Some(OwnerReference::default()));
-        let given = build::dependents(&cluster).role.rules.unwrap();
+        let given = samples::agent_rules("db").unwrap();
         let own = single(&of_clusters());
         for right in single(&given) {
             assert!(own.contains(&right), "{right:?}");

@@ -10,13 +10,10 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, Subject};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use muster_operator::cli::{AGENT_IMAGE, BACKUP_IMAGE, OPERATOR_IMAGE};
+use muster_operator::samples::{self, Users, confined, matching, port, quantities, role_ref, unprivileged, value};
 
 use super::{manifest, rights, yaml};
-use crate::cli::{AGENT_IMAGE, BACKUP_IMAGE, OPERATOR_IMAGE};
-use crate::k8s::container::{self, confined, port, quantities, unprivileged, value};
-use crate::k8s::fields::matching;
-use crate::k8s::platform::Users;
-use crate::k8s::rbac::role_ref;
 
 pub(super) const NAME: &str = "muster-operator";
 pub(super) const NAMESPACE: &str = "muster-system";
@@ -224,7 +221,7 @@ fn labels() -> BTreeMap<String, String> {
 
 /// On a node with saturated CPU, a response can take longer than the default timeout of 1 s, and a restart only adds load.
 fn probe(path: &str, period: i32, failures: i32) -> Probe {
-    container::probe(path, PORT, period, 10, failures)
+    samples::probe(path, PORT, period, 10, failures)
 }
 
 fn field(name: &str, path: &str) -> EnvVar {
@@ -232,5 +229,5 @@ fn field(name: &str, path: &str) -> EnvVar {
         field_path: path.into(),
         api_version: None,
     };
-    container::downward(name, selector)
+    samples::downward(name, selector)
 }

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use kube::core::cel::{CompiledSchema, Validator, compile_schema};
 use serde_json::{Value, json};
 
-use crate::generate::crd::definitions;
+use crate::crd::definitions;
 
 /// Each kind with its rules, which take seconds to compile, and the default of its status.
 static KINDS: LazyLock<[(String, CompiledSchema, Value); 3]> = LazyLock::new(|| {

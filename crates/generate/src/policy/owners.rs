@@ -8,8 +8,8 @@ use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicy;
 use k8s_openapi::api::rbac::v1::ClusterRole;
 
 use super::{of, policy, validation};
-use crate::generate::operator::{described, metadata};
-use crate::generate::rights;
+use crate::operator::{described, metadata};
+use crate::rights;
 
 pub(super) const ROLE: &str = "muster-operator-owners";
 

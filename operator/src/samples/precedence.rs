@@ -3,7 +3,7 @@
 use crate::cluster::precedence::{Effect, Operation};
 
 /// The table, with a row for each operation that can be held.
-pub(super) fn table() -> String {
+pub fn table() -> String {
     let rows: Vec<String> = Operation::ALL.into_iter().filter_map(row).collect();
     format!(
         "\n| Operation | Waits for | Is refused during | Is skipped during |\n|---|---|---|---|\n{}\n",

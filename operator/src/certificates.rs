@@ -5,17 +5,17 @@ use muster_api::crd::cluster::{EtcdCluster, EtcdClusterSpec};
 use muster_api::crd::tls::Tls;
 use muster_api::protocol::names::Certificate;
 
-use super::{manifest, yaml};
 use crate::cli::NewCertificates;
 use crate::cluster::build::{certificate, metadata, token_key};
 use crate::cluster::spec;
 use crate::pki::{Data, PodTrust, Request, Secrets, advance};
+use crate::yaml::{manifest, yaml};
 
 /// Returns the manifest.
 ///
 /// # Errors
 /// The name or the duration cannot be used.
-pub(super) fn text(wanted: &NewCertificates) -> anyhow::Result<String> {
+pub fn text(wanted: &NewCertificates) -> anyhow::Result<String> {
     let spec = EtcdClusterSpec {
         tls: Some(Tls {
             certificate_duration: Some(wanted.duration.clone()),

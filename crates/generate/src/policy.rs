@@ -19,8 +19,6 @@ mod agents;
 mod archivers;
 mod owners;
 mod pods;
-#[cfg(test)]
-mod tests;
 
 /// The fields of a volume claim's spec beside the size. Kubernetes itself changes some of them.
 const CLAIM_FIELDS: [&str; 8] = [
@@ -183,7 +181,7 @@ fn labels_legacy_record() -> String {
     )
 }
 
-/// The expression that a PVC is changed which a StatefulSet of format version 1 made: see [`crate::cluster::observe::format_v1::is_pvc`].
+/// The expression that a PVC is changed which a StatefulSet of format version 1 made: see `is_pvc` in the operator.
 fn is_legacy_claim() -> String {
     let labels = "oldObject.metadata.labels";
     format!(

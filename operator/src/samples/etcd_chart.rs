@@ -1,17 +1,15 @@
-//! The data files of the etcd chart: the objects that the operator would build, with placeholders for the release's names, and
-//! the flags of etcd. The hand-written templates add the user's values.
+//! The objects that the operator would build for a release of the etcd chart, with placeholders for the release's names.
 
 use muster_api::crd::cluster::EtcdClusterSpec;
 use muster_api::crd::tls::{IssuerRef, Tls};
 use muster_api::protocol::names::Certificate;
-use muster_api::values::flags::{self, allowed};
 use serde_json::{Map, json};
 
-use super::{manifest, yaml};
 use crate::cli::AGENT_IMAGE;
 use crate::cluster::build::{self, certificate};
 use crate::cluster::desired::DesiredCluster;
 use crate::pki::Request;
+use crate::yaml::yaml;
 
 /// The placeholders, which `templates/_objects.tpl` replaces.
 const NAME: &str = "x-name-x";
@@ -19,22 +17,8 @@ const NAMESPACE: &str = "x-namespace-x";
 const DOMAIN: &str = "x-domain-x";
 const MEMBER: &str = "x-member-x";
 
-const OBJECTS: &str = "Generated. The objects that the operator builds for a cluster with the default settings.";
-const FLAGS: &str =
-    "Generated. The flags of etcd that values may set, and the pattern of those that the agent manages.";
-
-/// The generated files, by their paths in the chart.
-pub(super) fn files() -> anyhow::Result<Vec<(&'static str, String)>> {
-    let mut known: Vec<&str> = flags::by_kind().into_iter().flat_map(|(_, names)| names).collect();
-    known.sort_unstable();
-    let flags = yaml(&json!({ "known": known, "owned": allowed::owned_pattern() }))?;
-    Ok(vec![
-        ("files/objects.yaml", manifest(OBJECTS, vec![objects()?])),
-        ("files/flags.yaml", manifest(FLAGS, vec![flags])),
-    ])
-}
-
-fn objects() -> anyhow::Result<String> {
+/// The objects as YAML, by their names in the templates.
+pub fn objects() -> anyhow::Result<String> {
     let (plain, secure) = (cluster(None)?, cluster(Some(Tls::default()))?);
     let (names, objects) = (&plain.spec.names, build::dependents(&plain));
     let mut certificates = Map::new();

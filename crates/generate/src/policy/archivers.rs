@@ -27,33 +27,3 @@ pub(super) fn of_archivers() -> ValidatingAdmissionPolicy {
     let deployments = of("apps", &["deployments"], &["CREATE", "UPDATE", "DELETE"]);
     policy("archivers", vec![deployments], validations)
 }
-
-#[cfg(test)]
-mod tests {
-    use serde_json::{Value, json};
-
-    use super::*;
-    use crate::backup::tests::archiver;
-    use crate::generate::policy::tests::{created, written};
-
-    #[test]
-    fn the_operator_has_no_deployment_but_an_archiver() {
-        let own = json!(archiver());
-        assert_eq!(written(&of_archivers(), &own, &Value::Null), [""; 0]);
-        for (path, value) in [
-            ("/metadata/name", json!("shop")),
-            ("/spec/selector/matchLabels", json!({ "app": "shop" })),
-        ] {
-            let mut other = own.clone();
-            *other.pointer_mut(path).unwrap() = value;
-            for (old, new) in [(&Value::Null, &other), (&other, &own), (&other, &Value::Null)] {
-                let said = written(&of_archivers(), old, new);
-                assert!(said.len() == 1 && said[0].contains("only Deployments"), "{said:?}");
-            }
-        }
-        let mut many = own;
-        many["spec"]["replicas"] = json!(2);
-        let said = created("deployments", &many);
-        assert!(said.len() == 1 && said[0].contains("one replica"), "{said:?}");
-    }
-}

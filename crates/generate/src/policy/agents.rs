@@ -4,15 +4,10 @@
 
 use k8s_openapi::api::admissionregistration::v1::ValidatingAdmissionPolicy;
 use k8s_openapi::api::rbac::v1::PolicyRule;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use muster_api::crd::cluster::EtcdClusterSpec;
 use muster_api::protocol::names::CLUSTER_LABEL;
+use muster_operator::samples::{agent_rules, rule};
 
 use super::{list, policy, validation, writes};
-use crate::cli::AGENT_IMAGE;
-use crate::cluster::build;
-use crate::cluster::desired::DesiredCluster;
-use crate::k8s::rbac::rule;
 
 const GROUP: &str = "rbac.authorization.k8s.io";
 /// The name of the cluster whose Role is the model. Each name in its rules begins with it.
@@ -20,9 +15,7 @@ const MODEL: &str = "model";
 
 /// The Roles: those of agents, with no other rights than these have.
 pub(super) fn of_roles() -> anyhow::Result<ValidatingAdmissionPolicy> {
-    let mut model = DesiredCluster::standalone(MODEL, &EtcdClusterSpec::of_size(1), AGENT_IMAGE)?;
-    model.spec.owner = Some(OwnerReference::default());
-    let rules = build::dependents(&model).role.rules.unwrap_or_default();
+    let rules = agent_rules(MODEL)?;
     let mut known: Vec<String> = rules.iter().map(|rule| format!("({})", within(rule))).collect();
     // The Secret with the root password can have any name. The operator can read that itself, and mount it.
     let secret = within(&rule("", &["secrets"], &["get"], &[]));

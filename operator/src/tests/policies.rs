@@ -3,22 +3,28 @@
 
 use std::sync::LazyLock;
 
+use k8s_openapi::api::admissionregistration::v1::{ValidatingAdmissionPolicy, Validation};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::core::cel::{AdmissionRequest, VapEvaluator, VapExpression};
 use muster_api::crd::cluster::EtcdClusterSpec;
 use muster_api::protocol::birth::BirthRecord;
+use muster_api::protocol::names::{BACKUP_MANUAL, BACKUP_SCHEDULE, CLAIM_CLUSTER, CLUSTER_LABEL};
+use muster_api::protocol::rollback::order::ROLLBACK;
 use serde_json::{Value, json};
 
-use super::pods::{APP_ARMOR, of_pods};
-use super::*;
+use super::deployed;
 use crate::cluster::build;
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::desired::tests::desired;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
 
+mod archivers;
+mod pods;
 mod rollback;
+
+const APP_ARMOR: &str = "container.apparmor.security.beta.kubernetes.io/";
 
 /// The sentences with which a policy refuses a request.
 fn refused(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value, request: AdmissionRequest) -> Vec<String> {
@@ -52,15 +58,20 @@ fn escaped(expression: &str) -> String {
     keys.fold(text, |text, key| text.replace(key, &escape(key)))
 }
 
-pub(super) fn written(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value) -> Vec<String> {
+fn written(policy: &ValidatingAdmissionPolicy, old: &Value, new: &Value) -> Vec<String> {
     refused(policy, old, new, AdmissionRequest::default())
 }
 
-/// All policies, which take a while to make.
-static ALL: LazyLock<Vec<ValidatingAdmissionPolicy>> = LazyLock::new(|| policies().unwrap());
+static ALL: LazyLock<Vec<ValidatingAdmissionPolicy>> =
+    LazyLock::new(|| deployed("policy.yaml", "ValidatingAdmissionPolicy"));
+
+fn named(part: &str) -> ValidatingAdmissionPolicy {
+    let name = Some(format!("muster-operator-{part}"));
+    ALL.iter().find(|policy| policy.metadata.name == name).unwrap().clone()
+}
 
 /// The sentences with which all the policies refuse a new object of that resource.
-pub(super) fn created(resource: &str, new: &Value) -> Vec<String> {
+fn created(resource: &str, new: &Value) -> Vec<String> {
     let about = |policy: &ValidatingAdmissionPolicy| {
         let matched = policy.spec.as_ref().and_then(|spec| spec.match_constraints.as_ref());
         let rules = matched.and_then(|matched| matched.resource_rules.as_ref());
@@ -100,7 +111,7 @@ fn everything_that_the_operator_makes_passes() {
         ("statefulsets", json!(stateful_set())),
     ] {
         assert_eq!(created(resource, &object), [""; 0], "{object}");
-        assert_eq!(written(&of_objects(), &object, &object), [""; 0], "{object}");
+        assert_eq!(written(&named("objects"), &object, &object), [""; 0], "{object}");
     }
 }
 
@@ -134,7 +145,7 @@ fn the_etcd_backups_of_people_are_theirs() {
     let backup = |labels: Value| json!({ "metadata": { "name": "b", "labels": labels } });
     assert_eq!(
         written(
-            &of_backups(),
+            &named("backups"),
             &backup(json!({ BACKUP_SCHEDULE: "nightly" })),
             &Value::Null
         ),
@@ -144,7 +155,7 @@ fn the_etcd_backups_of_people_are_theirs() {
         json!({ "app": "shop" }),
         json!({ BACKUP_SCHEDULE: "nightly", BACKUP_MANUAL: "true" }),
     ] {
-        assert_eq!(written(&of_backups(), &backup(labels), &Value::Null).len(), 1);
+        assert_eq!(written(&named("backups"), &backup(labels), &Value::Null).len(), 1);
     }
 }
 
@@ -152,7 +163,7 @@ fn the_etcd_backups_of_people_are_theirs() {
 fn an_etcd_cluster_whose_volumes_would_go_against_its_spec_is_not_deleted() {
     let allowed = |wanted: Value, in_effect: Value, namespace: Value| {
         let cluster = json!({ "spec": { "storage": wanted }, "status": in_effect });
-        let policy = of_deletions();
+        let policy = named("deletions");
         let expression = &policy.spec.as_ref().unwrap().validations.as_ref().unwrap()[1].expression;
         let evaluator = VapEvaluator::builder().old_object(cluster).namespace_object(namespace);
         let expression = VapExpression {
@@ -240,7 +251,7 @@ fn an_object_of_somebody_else_is_refused_also_with_a_label_that_it_is_only_given
         (&bare, &labelled),
         (&labelled, &bare),
     ] {
-        let said = written(&of_objects(), old, new);
+        let said = written(&named("objects"), old, new);
         assert!(
             said.len() == 1 && said[0].contains("only objects that have the label"),
             "{old} {new}: {said:?}"
@@ -256,140 +267,13 @@ fn an_object_whose_label_is_gone_is_put_right_if_an_etcd_cluster_owns_it() {
     };
     let labelled = json!({ "metadata": { "name": "db", "labels": { CLUSTER_LABEL: "db" } } });
     assert_eq!(
-        written(&of_objects(), &owned("etcd.etcd.io/v1alpha1"), &labelled),
+        written(&named("objects"), &owned("etcd.etcd.io/v1alpha1"), &labelled),
         [""; 0]
     );
     assert_eq!(
-        written(&of_objects(), &owned("operator.example.com/v1"), &labelled).len(),
+        written(&named("objects"), &owned("operator.example.com/v1"), &labelled).len(),
         1
     );
-}
-
-/// The sentences about a StatefulSet as the operator makes it, whose pod template gets one more value. The path may lead
-/// through objects that are not there yet.
-fn with_template(path: &str, value: &Value) -> Vec<String> {
-    let mut set = json!(stateful_set());
-    let place = path.split('/').fold(&mut set["spec"]["template"], |place, part| {
-        match part.parse::<usize>() {
-            Ok(index) => &mut place[index],
-            Err(_) => &mut place[part],
-        }
-    });
-    *place = value.clone();
-    created("statefulsets", &set)
-}
-
-/// Checks that each of these values in a pod template is refused, with that sentence alone.
-fn are_refused(sentence: &str, additions: &[(&str, Value)]) {
-    for (path, value) in additions {
-        let said = with_template(path, value);
-        let alone = said.len() == 1 && said[0].contains(sentence);
-        assert!(alone, "{path} {value}: {said:?}");
-    }
-}
-
-#[test]
-fn pods_that_reach_for_other_tokens_or_for_the_node_are_refused() {
-    are_refused(
-        "agent service account",
-        &[("spec/serviceAccountName", json!("default"))],
-    );
-    let folder = json!([{ "name": "a", "hostPath": { "path": "/" } }]);
-    are_refused("hostPath volumes", &[("spec/volumes", folder)]);
-    are_refused(
-        "host namespaces",
-        &[
-            ("spec/hostNetwork", json!(true)),
-            ("spec/hostPID", json!(true)),
-            ("spec/hostIPC", json!(true)),
-            ("spec/containers/0/ports/0/hostPort", json!(80)),
-        ],
-    );
-    let to_node = json!({ "httpGet": { "host": "10.0.0.1", "port": 80 } });
-    are_refused(
-        "host in probes",
-        &[
-            ("spec/containers/0/livenessProbe", to_node.clone()),
-            ("spec/containers/0/lifecycle/postStart", to_node),
-        ],
-    );
-}
-
-#[test]
-fn pods_with_privileges_are_refused() {
-    let (etcd, agent) = (
-        "spec/containers/0/securityContext",
-        "spec/initContainers/0/securityContext",
-    );
-    are_refused(
-        "unprivileged containers",
-        &[
-            (etcd, Value::Null),
-            (&format!("{agent}/privileged"), json!(true)),
-            (&format!("{agent}/capabilities/add"), json!(["ALL"])),
-            (&format!("{etcd}/capabilities/add"), json!(["SYS_MODULE"])),
-            (&format!("{etcd}/procMount"), json!("Unmasked")),
-        ],
-    );
-    are_refused(
-        "keep seccomp",
-        &[
-            ("spec/securityContext/seccompProfile/type", json!("Unconfined")),
-            ("spec/securityContext/seLinuxOptions/type", json!("spc_t")),
-            ("spec/securityContext/windowsOptions/hostProcess", json!(true)),
-            (&format!("{etcd}/appArmorProfile/type"), json!("Unconfined")),
-            (&format!("{etcd}/seLinuxOptions/role"), json!("admin")),
-        ],
-    );
-    let unconfined = json!({ format!("{APP_ARMOR}etcd"): "unconfined" });
-    are_refused("keep AppArmor", &[("metadata/annotations", unconfined)]);
-    let sysctls = json!([{ "name": "kernel.msgmax", "value": "1" }]);
-    are_refused("safe sysctls", &[("spec/securityContext/sysctls", sysctls)]);
-}
-
-#[test]
-fn what_people_may_add_to_any_pod_they_may_add_here() {
-    let sidecar = json!({
-        "name": "backup", "image": "backup:1", "ports": [{ "containerPort": 80 }],
-        "securityContext": { "allowPrivilegeEscalation": false, "runAsUser": 0,
-            "capabilities": { "drop": ["ALL"], "add": ["NET_BIND_SERVICE", "CHOWN"] } },
-        "livenessProbe": { "httpGet": { "path": "/", "port": 80 } },
-        "lifecycle": { "preStop": { "exec": { "command": ["true"] } } },
-    });
-    for (path, value) in [
-        ("spec/containers", json!([sidecar])),
-        (
-            "spec/volumes",
-            json!([{ "name": "a", "secret": { "secretName": "a" } }]),
-        ),
-        (
-            "spec/securityContext/sysctls",
-            json!([{ "name": "net.ipv4.tcp_keepalive_time", "value": "60" }]),
-        ),
-        (
-            "spec/securityContext/seccompProfile",
-            json!({ "type": "Localhost", "localhostProfile": "a.json" }),
-        ),
-        ("spec/securityContext/seLinuxOptions", json!({ "level": "s0:c1,c2" })),
-        ("spec/securityContext", Value::Null),
-        (
-            "metadata/annotations",
-            json!({ format!("{APP_ARMOR}etcd"): "runtime/default", "a": "b" }),
-        ),
-    ] {
-        assert_eq!(with_template(path, &value), [""; 0], "{path} {value}");
-    }
-}
-
-#[test]
-fn a_template_that_somebody_else_has_changed_is_no_obstacle() {
-    let mut edited = json!(stateful_set());
-    edited["spec"]["template"]["spec"]["hostNetwork"] = json!(true);
-    let mut annotated = edited.clone();
-    annotated["metadata"]["annotations"]["a"] = json!("b");
-    assert_eq!(written(&of_pods(), &edited, &annotated), [""; 0]);
-    assert_eq!(written(&of_pods(), &edited, &json!(stateful_set())), [""; 0]);
-    assert_eq!(written(&of_pods(), &json!(stateful_set()), &edited).len(), 1);
 }
 
 #[test]
@@ -398,7 +282,7 @@ fn of_a_spec_only_the_size_is_changed() {
     let old = cluster(json!({ "size": 3, "version": "3.5.21" }));
     assert_eq!(
         written(
-            &of_clusters(),
+            &named("clusters"),
             &old,
             &cluster(json!({ "size": 5, "version": "3.5.21" }))
         ),
@@ -409,7 +293,7 @@ fn of_a_spec_only_the_size_is_changed() {
         json!({ "size": 3, "version": "3.5.35" }),
         json!({ "size": 3, "version": "3.5.21", "image": "a" }),
     ] {
-        let said = written(&of_clusters(), &old, &cluster(spec.clone()));
+        let said = written(&named("clusters"), &old, &cluster(spec.clone()));
         assert!(said.len() == 1 && said[0].contains("only the size"), "{spec}: {said:?}");
     }
 }
@@ -424,9 +308,9 @@ fn volume_claims_are_marked_and_deleted_by_their_mark() {
     let marked = claim(CLUSTER_LABEL, json!({ CLAIM_CLUSTER: "00000000000000ab" }), "1Gi");
     let larger = claim(CLUSTER_LABEL, json!({}), "2Gi");
     let theirs = claim("app", json!({}), "1Gi");
-    assert_eq!(written(&of_claims(), &new, &marked), [""; 0]);
-    assert_eq!(written(&of_claims(), &marked, &Value::Null), [""; 0]);
-    assert_eq!(written(&of_claims(), &new, &larger), [""; 0]);
+    assert_eq!(written(&named("claims"), &new, &marked), [""; 0]);
+    assert_eq!(written(&named("claims"), &marked, &Value::Null), [""; 0]);
+    assert_eq!(written(&named("claims"), &new, &larger), [""; 0]);
     let mut moved = new.clone();
     moved["spec"]["volumeName"] = json!("another");
     for (old, new, sentence) in [
@@ -434,7 +318,7 @@ fn volume_claims_are_marked_and_deleted_by_their_mark() {
         (&new, &moved, "only the metadata and the requested size"),
         (&theirs, &marked, "have the label"),
     ] {
-        let said = written(&of_claims(), old, new);
+        let said = written(&named("claims"), old, new);
         assert!(said.len() == 1 && said[0].contains(sentence), "{old} {new}: {said:?}");
     }
 }
@@ -455,7 +339,7 @@ fn new_volume_claims_are_of_a_cluster_and_get_new_volumes() {
             "new, empty",
         ),
     ] {
-        let said = written(&of_new_claims(), &Value::Null, &claim);
+        let said = written(&named("new-claims"), &Value::Null, &claim);
         assert!(said.len() == 1 && said[0].contains(sentence), "{claim}: {said:?}");
     }
 }
@@ -467,7 +351,7 @@ fn only_pods_with_the_name_of_a_seat_are_evicted() {
             name: name.into(),
             ..AdmissionRequest::default()
         };
-        let said = refused(&of_evictions(), &Value::Null, &Value::Null, request);
+        let said = refused(&named("evictions"), &Value::Null, &Value::Null, request);
         assert_eq!(said.len(), problems, "{name}: {said:?}");
     }
 }
@@ -481,13 +365,17 @@ fn the_policies_are_about_the_operators_account_and_no_other() {
         ("system:serviceaccount:shop:my-muster-operator", false),
         ("admin", false),
     ] {
-        let mut policy = of_evictions();
+        let mut policy = named("evictions");
         let spec = policy.spec.as_mut().unwrap();
         let conditions = spec.match_conditions.take().unwrap();
         spec.validations = Some(
             conditions
                 .into_iter()
-                .map(|one| validation(one.expression, "another"))
+                .map(|one| Validation {
+                    expression: one.expression,
+                    message: Some("another".into()),
+                    ..Validation::default()
+                })
                 .collect(),
         );
         let request = AdmissionRequest {

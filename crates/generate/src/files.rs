@@ -1,71 +1,21 @@
-//! The files that belong to a release, generated from the same code that the operator runs: the manifests, and the
-//! reference of the API and the list of reasons in the documentation.
+//! Lists the generated files, and writes or compares them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
-use serde::Serialize;
+use muster_operator::samples;
 
-use crate::cli::{Generate, Manifest, NewCertificates};
-
-mod api_reference;
-mod certificates;
-mod chart;
-pub(crate) mod crd;
-mod etcd_chart;
-mod install;
-mod monitoring;
-mod no_operator;
-mod operator;
-mod policy;
-mod precedence;
-mod reasons;
-mod rights;
-mod typed;
+use crate::{api_reference, chart, crd, etcd_chart, install, monitoring, operator, policy, reasons};
 
 /// The path and the text of a generated file.
 type File = (PathBuf, String);
-
-/// Writes, prints or checks the generated files.
-///
-/// # Errors
-/// A file cannot be read or written, or, with `check`, differs from what would be written.
-pub fn run(request: &Generate) -> anyhow::Result<()> {
-    if let Some(manifest) = request.manifest {
-        let text = match manifest {
-            Manifest::Crd => crd::text()?,
-            Manifest::Install => install::text()?,
-            Manifest::Operator => operator::text()?,
-            Manifest::OneNamespace => operator::one_namespace()?,
-            Manifest::Policy => policy::text()?,
-            Manifest::NoOperator => no_operator::text()?,
-            Manifest::NoOperatorTls => no_operator::with_tls()?,
-        };
-        print!("{text}");
-        return Ok(());
-    }
-    if request.check {
-        check(&request.dir, &request.docs)
-    } else {
-        write(&request.dir, &request.docs)
-    }
-}
-
-/// Prints the Secrets with new certificates for a cluster that runs without the operator.
-///
-/// # Errors
-/// The name or the duration cannot be used.
-pub fn print_certificates(wanted: &NewCertificates) -> anyhow::Result<()> {
-    print!("{}", certificates::text(wanted)?);
-    Ok(())
-}
 
 /// Compares the manifests in the folder `dir` and the list of reasons in the folder `docs` with this release.
 ///
 /// # Errors
 /// A file differs from what would be written, or cannot be read.
-pub fn check(dir: &Path, docs: &Path) -> anyhow::Result<()> {
+pub(super) fn check(dir: &Path, docs: &Path) -> anyhow::Result<()> {
     let mut stale: Vec<PathBuf> = Vec::new();
     for (path, text) in files(dir, docs)? {
         if fs::read_to_string(&path).ok() != Some(text) {
@@ -73,16 +23,12 @@ pub fn check(dir: &Path, docs: &Path) -> anyhow::Result<()> {
         }
     }
     if !stale.is_empty() {
-        bail!(
-            "not up to date: {stale:?}; run `muster-operator generate --dir {} --docs {}`",
-            dir.display(),
-            docs.display()
-        );
+        bail!("not up to date: {stale:?}; run `make generate`");
     }
     Ok(())
 }
 
-fn write(dir: &Path, docs: &Path) -> anyhow::Result<()> {
+pub(super) fn write(dir: &Path, docs: &Path) -> anyhow::Result<()> {
     for (path, text) in files(dir, docs)? {
         let parent = path.parent().unwrap_or(dir);
         fs::create_dir_all(parent).with_context(|| format!("cannot create {}", parent.display()))?;
@@ -102,8 +48,8 @@ fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
         manifest("policy.yaml", policy::text()?),
         manifest("install.yaml", install::text()?),
         manifest("kustomization.yaml", install::kustomization()?),
-        manifest("no-operator.yaml", no_operator::text()?),
-        manifest("no-operator-tls.yaml", no_operator::with_tls()?),
+        manifest("no-operator.yaml", samples::no_operator::text()?),
+        manifest("no-operator-tls.yaml", samples::no_operator::with_tls()?),
         manifest("monitoring/pod-monitors.yaml", monitoring::pod_monitors()?),
         manifest("monitoring/prometheus-rule.yaml", monitoring::prometheus_rule(&alerts)?),
         (docs.join("reference/api.md"), api_reference::text()),
@@ -113,7 +59,12 @@ fn files(dir: &Path, docs: &Path) -> anyhow::Result<Vec<File>> {
             "reasons",
             &reasons::table(),
         )?,
-        page(docs, "reference/operations.md", "precedence", &precedence::table())?,
+        page(
+            docs,
+            "reference/operations.md",
+            "precedence",
+            &samples::precedence::table(),
+        )?,
     ];
     let chart = chart::files(&alerts)?.into_iter();
     files.extend(chart.map(|(path, text)| manifest(&format!("chart/{path}"), text)));
@@ -142,21 +93,6 @@ fn with_part(page: &str, name: &str, part: &str) -> anyhow::Result<String> {
         .split_once(&end)
         .with_context(|| format!("{end} is missing after {begin}"))?;
     Ok(format!("{before}{begin}\n{part}{end}{after}"))
-}
-
-/// One object as YAML, without what a manifest does not say.
-fn yaml(object: &impl Serialize) -> anyhow::Result<String> {
-    Ok(serde_saphyr::to_string(object)?)
-}
-
-/// Objects as one manifest.
-fn manifest(comment: &str, objects: Vec<String>) -> String {
-    let header: String = comment.lines().map(|line| format!("# {line}\n")).collect();
-    let bodies: Vec<String> = objects
-        .iter()
-        .map(|object| format!("{}\n", object.trim_end()))
-        .collect();
-    format!("{header}{}", bodies.join("---\n"))
 }
 
 #[cfg(test)]

@@ -9,12 +9,12 @@ use muster_api::crd::cluster::EtcdClusterSpec;
 use muster_api::crd::tls::Tls;
 use muster_api::protocol::birth::{key, transport_text};
 
-use super::{manifest, yaml};
 use crate::cli::AGENT_IMAGE;
 use crate::cluster::build::{self, birth_record};
 use crate::cluster::desired::DesiredCluster;
 use crate::cluster::plan::size;
 use crate::cluster::plan::size_input::SizeInput;
+use crate::yaml::{manifest, yaml};
 
 /// The cluster's name.
 const NAME: &str = "etcd";
@@ -37,12 +37,12 @@ The first command creates the Secrets with its certificates:
 To let the operator take it over, create an EtcdCluster with the same name.";
 
 /// The cluster in plain text.
-pub(super) fn text() -> anyhow::Result<String> {
+pub fn text() -> anyhow::Result<String> {
     cluster(COMMENT, None)
 }
 
 /// The cluster with TLS.
-pub(super) fn with_tls() -> anyhow::Result<String> {
+pub fn with_tls() -> anyhow::Result<String> {
     cluster(COMMENT_TLS, Some(Tls::default()))
 }
 

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::operator::{NAME, NAMESPACE};
 use super::{manifest, yaml};
-use crate::backup::archiver::deployment::PORT_NAME;
+use muster_operator::samples::ARCHIVER_PORT_NAME;
 
 const API: &str = "monitoring.coreos.com/v1";
 
@@ -65,7 +65,7 @@ pub(super) fn pod_monitors() -> anyhow::Result<String> {
     let archivers = json!({
         "namespaceSelector": { "any": true },
         "selector": { "matchExpressions": [{ "key": ARCHIVER_LABEL, "operator": "Exists" }] },
-        "podMetricsEndpoints": [{ "port": PORT_NAME, "relabelings": [
+        "podMetricsEndpoints": [{ "port": ARCHIVER_PORT_NAME, "relabelings": [
             { "targetLabel": "job", "replacement": "muster-archiver" },
             { "sourceLabels": [meta(BACKUP_OF)], "targetLabel": "cluster" },
             { "sourceLabels": [meta(BACKUP_SCHEDULE)], "targetLabel": "schedule" },
