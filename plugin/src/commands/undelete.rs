@@ -95,16 +95,16 @@ pub(crate) struct UndeleteArguments {
 pub(crate) async fn run(kubernetes: &ApiAccess, arguments: UndeleteArguments) -> Result<()> {
     let name = &arguments.name;
     let advice = Advice::new(&kubernetes.kubectl, name, &arguments.prefix);
-    // A local file fails fast. The history goes before a backup, because it may be compacted at any moment.
+    // A mistake in the arguments fails fast. The history is read before a backup, because it may be compacted at any moment.
     let file = open_file(&arguments).await?;
-    let identity = backup::read_identity(&arguments)?;
+    let backup = backup::locate(kubernetes, &arguments).await?;
     tell(&format!("Reading the history of {name}"));
     let history = History::open(database::download(kubernetes, name).await?.1)?;
-    let scope = match (arguments.revisions, file, &arguments.backup) {
+    let scope = match (arguments.revisions, file, backup) {
         (Some(revisions), ..) => Scope::Revisions(revisions),
         (_, Some(file), _) => Scope::Backup(file),
-        (_, _, Some(target)) => {
-            let fetched = backup::fetch(kubernetes, &arguments, target, identity.as_deref()).await;
+        (_, _, Some(backup)) => {
+            let fetched = backup.fetch(kubernetes).await;
             Scope::Backup(History::open(fetched.context("cannot read the backup")?)?)
         }
         (None, None, None) => return spawn_blocking(move || list(&history, &arguments.prefix, &advice)).await?,

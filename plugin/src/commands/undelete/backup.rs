@@ -17,11 +17,33 @@ use crate::objects::{list, needs_operator};
 use crate::output::tell;
 use crate::store_pod::{StorePod, cron_job_like, cron_job_of_release, cron_job_of_schedule};
 
+/// A backup, and the way to read it.
+pub(super) struct Backup {
+    /// The arguments of `muster-backup`, without those of the store.
+    command: Vec<String>,
+    cron_job: CronJob,
+    identity: Option<Vec<u8>>,
+}
+
+impl Backup {
+    /// Returns a verified copy.
+    ///
+    /// # Errors
+    /// The backup is not in the store, or cannot be read or decrypted.
+    pub(super) async fn fetch(self, kubernetes: &ApiAccess) -> Result<File> {
+        let mut download = Download::start()?;
+        let pod = StorePod::start(kubernetes, self.cron_job).await?;
+        tell("Reading the backup");
+        pod.run(kubernetes, &self.command, self.identity.as_deref(), |part| {
+            download.push(part)
+        })
+        .await?;
+        download.finish()
+    }
+}
+
 /// The content of the file in `--identity`.
-///
-/// # Errors
-/// It cannot be read.
-pub(super) fn read_identity(arguments: &UndeleteArguments) -> Result<Option<Vec<u8>>> {
+fn read_identity(arguments: &UndeleteArguments) -> Result<Option<Vec<u8>>> {
     let Some(path) = &arguments.identity else {
         return Ok(None);
     };
@@ -34,16 +56,15 @@ pub(super) fn read_identity(arguments: &UndeleteArguments) -> Result<Option<Vec<
     Ok(Some(identity))
 }
 
-/// Returns a verified copy of the backup `target`.
+/// Finds the backup that `--backup` names, if any.
 ///
 /// # Errors
-/// The backup does not exist, or cannot be read or decrypted.
-pub(super) async fn fetch(
-    kubernetes: &ApiAccess,
-    arguments: &UndeleteArguments,
-    target: &Target,
-    identity: Option<&[u8]>,
-) -> Result<File> {
+/// It has no store, or the identity cannot be read.
+pub(super) async fn locate(kubernetes: &ApiAccess, arguments: &UndeleteArguments) -> Result<Option<Backup>> {
+    let Some(target) = &arguments.backup else {
+        return Ok(None);
+    };
+    let identity = read_identity(arguments)?;
     let mut command = vec!["fetch".to_owned(), "-".to_owned()];
     let cron_job = match target {
         Target::Source(Source::Backup(name)) => {
@@ -65,12 +86,11 @@ pub(super) async fn fetch(
     if identity.is_some() {
         command.push("--identity-from-stdin".to_owned());
     }
-    let mut download = Download::start()?;
-    let pod = StorePod::start(kubernetes, cron_job).await?;
-    tell("Reading the backup");
-    pod.run(kubernetes, &command, identity, |part| download.push(part))
-        .await?;
-    download.finish()
+    Ok(Some(Backup {
+        command,
+        cron_job,
+        identity,
+    }))
 }
 
 /// The key of an EtcdBackup's snapshot, and a CronJob with its store.
