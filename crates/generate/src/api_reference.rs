@@ -1,6 +1,7 @@
 //! The reference of the API, `docs/reference/api.md`: a table for each object of the definitions, with the words of
 //! `kubectl explain`.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{JSONSchemaProps, JSONSchemaPropsOrArray};
@@ -19,6 +20,7 @@ descriptions. Fields that use a Kubernetes type, such as `affinity`, are not exp
 /// The page.
 pub(super) fn text() -> String {
     let mut page = HEADER.to_owned();
+    let mut tables = BTreeMap::new();
     for definition in crd::definitions() {
         // Writing to a String does not fail.
         let _ = write!(page, "\n# {}\n", definition.spec.names.kind);
@@ -26,7 +28,7 @@ pub(super) fn text() -> String {
         for schema in versions.filter_map(|version| version.schema?.open_api_v3_schema) {
             for part in ["spec", "status"] {
                 if let Some(schema) = schema.properties.as_ref().and_then(|fields| fields.get(part)) {
-                    object(&mut page, part, schema);
+                    object(&mut page, &mut tables, &definition.spec.names.kind, part, schema);
                 }
             }
         }
@@ -34,27 +36,38 @@ pub(super) fn text() -> String {
     page
 }
 
-/// Writes the table of an object, and those of the objects in it.
-fn object(page: &mut String, path: &str, schema: &JSONSchemaProps) {
+/// Writes the table of an object, and those of the objects in it. `tables` has a link to each table so far, so that none is repeated.
+fn object(page: &mut String, tables: &mut BTreeMap<String, String>, owner: &str, path: &str, schema: &JSONSchemaProps) {
     let Some(fields) = &schema.properties else { return };
     let _ = write!(page, "\n## {path}\n\n");
     if let Some(description) = &schema.description {
         let _ = write!(page, "{}\n\n", one_line(description));
     }
-    page.push_str("| Field | Type | Description |\n|---|---|---|\n");
+    let mut table = "| Field | Type | Description |\n|---|---|---|\n".to_owned();
     let required = schema.required.as_deref().unwrap_or_default();
     for (name, field) in fields {
         let must = if required.contains(name) { ", required" } else { "" };
         let description = one_line(field.description.as_deref().unwrap_or_default());
-        let _ = writeln!(page, "| `{name}` | {}{must} | {description} |", kind(field));
+        let _ = writeln!(table, "| `{name}` | {}{must} | {description} |", kind(field));
     }
+    // The objects in it must be the same too.
+    let whole = serde_json::json!([fields, required]).to_string();
+    if let Some(link) = tables.get(&whole) {
+        let _ = writeln!(page, "It has the fields of {link}.");
+        return;
+    }
+    // Every kind has the headings `spec` and `status`.
+    let heading = if path.contains('.') { path } else { owner };
+    let anchor = heading.to_lowercase().replace(['.', '[', ']'], "");
+    tables.insert(whole, format!("[an {owner}'s `{path}`](#{anchor})"));
+    page.push_str(&table);
     for (name, field) in fields
         .iter()
         .filter(|(name, _)| !crd::OF_KUBERNETES.contains(&name.as_str()))
     {
         match items(field) {
-            Some(entry) => object(page, &format!("{path}.{name}[]"), entry),
-            None => object(page, &format!("{path}.{name}"), field),
+            Some(entry) => object(page, tables, owner, &format!("{path}.{name}[]"), entry),
+            None => object(page, tables, owner, &format!("{path}.{name}"), field),
         }
     }
 }
@@ -112,5 +125,6 @@ mod tests {
         }
         assert!(page.contains("| `size` | integer, required | Desired number of members"));
         assert!(page.contains("`Retain`, `Delete`"));
+        assert_eq!(page.matches("| `claimName` |").count(), 1);
     }
 }
