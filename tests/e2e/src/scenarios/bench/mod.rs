@@ -10,6 +10,7 @@ mod revision_check;
 mod rollback_times;
 mod sick_clients;
 mod soak;
+mod undelete;
 
 use crate::scenario::Scenario;
 
@@ -21,6 +22,7 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     continuous_backup::SCENARIOS,
     history::SCENARIOS,
     revision_check::SCENARIOS,
+    undelete::SCENARIOS,
     sick_clients::SCENARIOS,
     day::SCENARIOS,
     soak::SCENARIOS,
