@@ -86,6 +86,12 @@ impl<'a> Installation<'a> {
         self.cluster.cx.kubectl.run_line(&line).await.map(drop)
     }
 
+    /// Deletes the chart's Secret with the password, which lacks the cluster's label. An install never overwrites it.
+    pub(crate) async fn lose_password(&self) -> Result<()> {
+        let line = format!("delete secret {}", self.cluster.name());
+        self.cluster.cx.kubectl.run_line(&line).await.map(drop)
+    }
+
     pub(crate) async fn patch_volume(&self, volume: &str, spec: Value) -> Result<()> {
         let patch = json!({ "spec": spec }).to_string();
         let kubectl = &self.cluster.cx.kubectl;

@@ -41,7 +41,7 @@ async fn mix(installation: &Installation<'_>, password: &str) -> Result<()> {
     installation.uninstall().await?;
     installation.lose("pvc,configmap").await?;
     if installation.helm.is_some() {
-        installation.lose("secret").await?;
+        installation.lose_password().await?;
     }
 
     installation.install().await?;

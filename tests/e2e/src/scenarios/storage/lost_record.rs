@@ -184,7 +184,7 @@ async fn lost_password_in_chart(cx: &Ctx) -> Result<()> {
     let mut installation = Installation::by_chart(cx).await?;
     installation.install().await?;
     fill_and_lose(&installation).await?;
-    installation.lose("secret").await?;
+    installation.lose_password().await?;
     installation
         .install_with(",auth.rbac.rootPassword=new", json!({}))
         .await?;
