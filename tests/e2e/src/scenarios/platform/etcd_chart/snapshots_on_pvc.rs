@@ -79,7 +79,7 @@ pub(super) async fn on_a_share(cx: &Ctx) -> Result<()> {
     release.install_one().await?;
     cluster.put_data("early").await?;
     let prepare = "mkdir -m 700 etcd/private && echo secret >etcd/private/file && chown -R 999:999 etcd/private";
-    on_the_share(cx, &format!("mkdir etcd && chown 1001 . etcd && {prepare}")).await?;
+    on_the_share(cx, &format!("mkdir -p etcd && chown 1001 . etcd && {prepare}")).await?;
     save_with_etcdctl(cx, "etcd/db-early").await?;
     let list_owners = "cd etcd && stat -c '%n %u' . db-early && stat -c '%n %u %g %a' private private/file";
     let owners = on_the_share(cx, list_owners).await?;
