@@ -148,7 +148,7 @@ pub(crate) fn identity_file(settings: Option<&Path>) -> Result<PathBuf, BackupEr
         BackupError::setting(format!(
             "the backup is encrypted: add the age private key as `{AGE_IDENTITY}` to a temporary copy of the store's Secret \
              (docs/guides/backup-stores.md#decrypt-a-backup), and name that in bootstrap.restore.store.secretName or a \
-             rollback's --secret. For kubectl muster undelete, pass --identity FILE. For muster-backup, put it into the directory of --settings"
+             rollback's --secret. In a rebuild, the export has the command that adds the key. For muster-backup, put it into the directory of --settings"
         ))
     })
 }

@@ -39,7 +39,7 @@ Examples:
   kubectl muster export db                    writes db-export.yaml
   kubectl muster export db - | age -r RECIPIENT >new.age")]
 pub(crate) struct ExportArguments {
-    /// Name of the EtcdCluster
+    /// Name of the EtcdCluster, or of the etcd chart's cluster
     name: String,
     /// File to write, or - for standard output. It may be an earlier export of this cluster. Default: NAME-export.yaml
     file: Option<PathBuf>,
@@ -90,7 +90,7 @@ fn save(path: &Path, heading: &str, text: &str) -> Result<()> {
         let is_export = first.is_none_or(|line| line.is_ok_and(|line| line == heading));
         ensure!(
             is_export,
-            "{shown} exists, and is not an export of this cluster. Choose another name"
+            "{shown} exists, and does not begin with \"{heading}\". Choose another name"
         );
         // A link stays one.
         NewFile::replace(&path.canonicalize()?)?

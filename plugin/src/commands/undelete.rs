@@ -60,7 +60,7 @@ Examples:
 
 The command takes a snapshot, as `usage` does, and needs space for it and for the backup in $TMPDIR.")]
 pub(crate) struct UndeleteArguments {
-    /// Name of the EtcdCluster
+    /// Name of the EtcdCluster, or of the etcd chart's cluster
     name: String,
     /// Prefix of the keys. Write a backslash as \\, and any byte as \xNN
     #[arg(long, value_parser = OsStringValueParser::new().try_map(key_prefix))]
@@ -105,7 +105,9 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: UndeleteArguments) ->
         (_, Some(file), _) => Scope::Backup(file),
         (_, _, Some(backup)) => {
             let fetched = backup.fetch(kubernetes).await;
-            Scope::Backup(History::open(fetched.context("cannot read the backup")?)?)
+            let listing = kubernetes.kubectl.muster(&format!("backups {name}"));
+            let fetched = fetched.with_context(|| format!("cannot read the backup ({listing} lists them)"))?;
+            Scope::Backup(History::open(fetched)?)
         }
         (None, None, None) => return spawn_blocking(move || list(&history, &arguments.prefix, &advice)).await?,
     };

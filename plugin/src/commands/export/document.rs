@@ -55,6 +55,12 @@ impl Export {
     pub(super) fn steps(&self, namespace: &str, file: &str) -> String {
         let source = self.source.as_ref().map(|source| format!(" with {source}"));
         let mut text = paragraph("", &format!("To rebuild the cluster{}:", source.unwrap_or_default()));
+        // One variable, so that no command of a drill can reach the original's namespace.
+        let _ = writeln!(
+            text,
+            "  NAMESPACE={namespace}    # for a drill, see docs/guides/rebuild.md#run-a-drill"
+        );
+        let namespace = r#""${NAMESPACE:?}""#;
         if !self.objects.is_empty() {
             let _ = writeln!(text, "  kubectl create -n {namespace} -f {file}");
         }

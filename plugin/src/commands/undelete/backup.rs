@@ -34,10 +34,16 @@ impl Backup {
         let mut download = Download::start()?;
         let pod = StorePod::start(kubernetes, self.cron_job).await?;
         tell("Reading the backup");
-        pod.run(kubernetes, &self.command, self.identity.as_deref(), |part| {
+        let fetched = pod.run(kubernetes, &self.command, self.identity.as_deref(), |part| {
             download.push(part)
-        })
-        .await?;
+        });
+        match fetched.await {
+            // The program's own advice is for restores.
+            Err(error) if error.to_string().starts_with("the backup is encrypted") => {
+                bail!("it is encrypted, so pass its age identity with --identity FILE")
+            }
+            fetched => fetched?,
+        }
         download.finish()
     }
 }
@@ -104,7 +110,9 @@ async fn of_backup(kubernetes: &ApiAccess, cluster: &str, name: &str) -> Result<
         kubernetes.api::<EtcdBackup>().get_opt(name),
     )
     .await?;
-    let mut backup = found.with_context(|| format!("EtcdBackup {name} was not found. {listing} lists the backups"))?;
+    let mut backup = found.with_context(|| {
+        format!("EtcdBackup {name} was not found. {listing} lists the backups. For a local file, pass --file")
+    })?;
     let owner = &backup.spec.cluster_name;
     ensure!(
         owner == cluster,

@@ -174,6 +174,14 @@ pub(super) fn text(selection: &Selection, advice: &Advice) -> Result<String> {
         );
         let _ = write!(text, "\n{}", paragraph("Warning: ", &warning));
     }
+    if matches!(selection.scope, Scope::Backup(_)) && selection.other_deletions > 0 {
+        let warning = format!(
+            "Deletions in etcd's history of keys that the backup lacks: {}. To put those keys back too, start with {}.",
+            selection.other_deletions,
+            advice.undelete("")
+        );
+        let _ = write!(text, "\n{}", paragraph("Warning: ", &warning));
+    }
     if selection.returning().next().is_none() {
         text.push_str("\nThere is nothing to put back.\n");
     }

@@ -83,6 +83,8 @@ pub(super) struct Selection {
     pub(super) scope: Scope,
     /// Whether the history has a deletion with the prefix before the range.
     pub(super) follows_deletion: bool,
+    /// The deletions in the history that have the prefix, and are of other keys.
+    pub(super) other_deletions: u64,
     keys: BTreeMap<Vec<u8>, KeyState>,
 }
 
@@ -119,8 +121,14 @@ impl Selection {
             Scope::Revisions(range) => range.last,
             Scope::Backup(_) => i64::MAX,
         };
+        let mut other_deletions = 0;
         history.scan(|record| {
-            let Some(state) = keys.get_mut(record.key) else { return };
+            let Some(state) = keys.get_mut(record.key) else {
+                if record.is_tombstone && record.revision > history.compacted() && has_prefix(&record) {
+                    other_deletions += 1;
+                }
+                return;
+            };
             if !record.is_tombstone {
                 state.present = Some(Version::of(&record, Origin::History));
             } else if record.revision <= last {
@@ -134,6 +142,7 @@ impl Selection {
             history,
             scope,
             follows_deletion,
+            other_deletions,
             keys,
         })
     }

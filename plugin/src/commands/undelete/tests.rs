@@ -114,6 +114,7 @@ fn a_backup_gives_the_missing_keys_unless_the_history_has_a_later_value() {
     let history = database(&format!("{saved} /a=2 /b=2 -/a,/lock -/b /new=1 -/new"), 10);
     let (pairs, text) = returned(history, Scope::Backup(database(saved, 0)));
     assert_eq!(pairs, "/a=1 /b=2");
+    assert!(text.contains("that the backup lacks: 1."), "{text}");
     assert!(
         text.contains("later change: 1 /a") && text.contains("exist: 1 /c"),
         "{text}"

@@ -57,7 +57,7 @@ async fn production(cx: &Ctx) -> Result<()> {
     shell.run_quietly(&format!("echo {identity} >identity.txt")).await?;
     shell.run(create).await?;
     is_ready(cx, &shell).await?;
-    shell.run(clean_up).await?;
+    shell.run(&format!("NAMESPACE={}\n{clean_up}", cx.namespace)).await?;
     let after = shell.run_quietly(CREDENTIALS).await?;
     ensure!(after == before, "the rebuilt cluster has other credentials");
     for key in ["/shop/saved", "/shop/later"] {
