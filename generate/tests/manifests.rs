@@ -6,7 +6,7 @@ use std::process::Command;
 
 #[test]
 fn the_manifests_are_up_to_date() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let mut check = Command::new(env!("CARGO_BIN_EXE_muster-generate"));
     assert!(check.arg("--check").current_dir(root).status().unwrap().success());
 }
@@ -14,7 +14,7 @@ fn the_manifests_are_up_to_date() {
 /// A field of the type `Option<Enum>` gets the enum's doc comment as its description, and loses its own.
 #[test]
 fn each_choice_in_the_spec_names_its_default() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/api.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/api.md");
     let page = std::fs::read_to_string(path).unwrap();
     let table = page.split("\n## ").nth(1).expect("the table of an EtcdCluster's spec");
     let choices: Vec<_> = table.lines().filter(|row| row.contains("` | `")).collect();
@@ -28,7 +28,7 @@ fn each_choice_in_the_spec_names_its_default() {
 /// so.
 #[test]
 fn the_definition_and_the_namespace_are_in_manifests_of_their_own() {
-    let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy");
+    let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
     for (kind, own) in [
         ("CustomResourceDefinition", "crd.yaml"),
         ("Namespace", "namespace.yaml"),
@@ -52,7 +52,7 @@ fn the_definition_and_the_namespace_are_in_manifests_of_their_own() {
 #[test]
 fn the_charts_install_this_release() {
     let (deploy, version) = (
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy"),
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy"),
         env!("CARGO_PKG_VERSION"),
     );
     for folder in ["chart", "etcd-chart"] {
@@ -75,7 +75,7 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
 /// A file is wholly generated if `generate` creates it in a tree that has only the hand-written inputs.
 #[test]
 fn gitattributes_marks_exactly_the_generated_files() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let tree = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("generated-{}", std::process::id()));
     let inputs = [
         "deploy/monitoring/alerts.yaml",
