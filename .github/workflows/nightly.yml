@@ -36,10 +36,10 @@ jobs:
             kubernetes: "1.29"
           - name: newest Kubernetes
             command: make e2e SUITE=ci JOBS=3
-            kubernetes: "1.37"
+            kubernetes: "1.38"
           - name: the chart's rollouts on the newest Kubernetes
             command: make e2e SCENARIO=chart-stuck-crash,chart-stuck-crash-ephemeral,chart-new-ca-ephemeral,chart-one-crashes
-            kubernetes: "1.37"
+            kubernetes: "1.38"
           - name: etcd 3.5
             command: make e2e SUITE=main JOBS=3 ETCD=newest-3.5 && make faults ETCD=newest-3.5
           - name: etcd 3.7

@@ -5,7 +5,7 @@
 PREFIX=muster
 # The versions that build/kube and build/kube-newest compile, and conda-forge's releases, oldest first.
 KUBERNETES_VERSION=v1.35.4
-NEWEST_KUBERNETES=v1.37.3
+NEWEST_KUBERNETES=v1.38.0
 PACKAGED_KUBERNETES=(1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.3)
 COREDNS_VERSION=v1.14.7
 
