@@ -102,6 +102,9 @@ fn deletions_on_both_sides_of_a_compaction_do_not_pass_for_all() {
             "{text}"
         );
     }
+    // Here the compaction has left no trace of the first deletion.
+    let (_, text) = returned(database("/a=1 /b=1 -/a other=1 -/b", 5), range("4-6"));
+    assert!(text.starts_with("error: nothing was changed"), "{text}");
     let (pairs, text) = returned(database(changes, 5), range("6-7"));
     assert_eq!(pairs, "/b=1 /c=1");
     assert!(text.contains("Warning: These are the earliest deletions"), "{text}");
