@@ -174,7 +174,8 @@ fn no_value_can_leave_its_comment() {
 fn only_an_export_of_the_same_cluster_is_replaced_and_only_its_owner_can_read_it() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("db.yaml");
-    let (prod, drill) = (first_line("prod", "db"), first_line("drill", "db"));
+    let prod = first_line("prod", "db");
+    let drill = first_line("drill", "db");
     fs::write(&path, format!("{prod}\nold")).unwrap();
     save(&path, &prod, &format!("{prod}\nnew")).unwrap();
     assert!(save(&path, &drill, &drill).is_err());
