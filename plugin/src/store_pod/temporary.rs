@@ -4,8 +4,10 @@ use std::fmt::Debug;
 
 use anyhow::Result;
 use k8s_openapi::NamespaceResourceScope;
+use k8s_openapi::api::batch::v1::Job;
 use kube::api::{DeleteParams, PostParams};
 use kube::{Api, Resource, ResourceExt as _};
+use muster_api::crd::backup::schedule::EtcdBackupSchedule;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -25,16 +27,8 @@ pub(super) trait Kind:
 {
 }
 
-impl<K> Kind for K where
-    K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
-        + Clone
-        + Debug
-        + Serialize
-        + DeserializeOwned
-        + Send
-        + 'static
-{
-}
+impl Kind for EtcdBackupSchedule {}
+impl Kind for Job {}
 
 /// Deletes its object and that object's dependents when it is dropped, also after an interrupt.
 pub(super) struct Temporary<K: Kind> {
