@@ -29,6 +29,8 @@ pub(crate) struct LauncherState {
     pub(crate) phase: LauncherPhase,
     /// True if the running etcd has begun to serve.
     pub(crate) has_served: bool,
+    /// The last plan whose etcd this agent has admitted.
+    pub(crate) admitted: Option<u64>,
     /// True if the launcher fails the readiness probe at an agent's request.
     pub(crate) draining: bool,
     /// The last order to keep the pod ready, or not to, that this launcher has had from this agent.
@@ -45,6 +47,13 @@ pub(crate) struct LauncherState {
     pub(crate) last_exit: Option<Exit>,
     /// The number of etcd exits that were reported to this agent.
     pub(crate) exits: u64,
+}
+
+impl LauncherState {
+    /// Whether this agent has admitted the etcd that runs now.
+    pub(crate) fn is_admitted(&self) -> bool {
+        matches!(self.phase, LauncherPhase::Running { plan, .. } if self.admitted == Some(plan))
+    }
 }
 
 /// What the launcher is doing, as far as the agent knows.
@@ -172,7 +181,7 @@ impl LauncherHandle {
 
     /// Lets the pod of this plan's etcd be ready.
     pub(crate) fn send_admit(&self, plan: u64) -> Result<(), NotConnected> {
-        self.send(FromAgent::Admit { plan })
+        self.order(FromAgent::Admit { plan }, |state| state.admitted = Some(plan))
     }
 
     /// Announces the member's removal, after which the container must keep running.

@@ -73,6 +73,7 @@ async fn copies_without_clients(cluster: &Cluster<'_>, seat: u32) -> Result<()> 
     ensure!(watches < 1.0, "seat {seat} has {watches} watches");
     let report = agent::status(&ip).await?;
     ensure!(report["reason"] == "Defragmenting", "{report}");
+    ensure!(report["unverified"] != true, "the copy blocks its comparison: {report}");
     Ok(())
 }
 

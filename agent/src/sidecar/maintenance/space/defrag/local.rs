@@ -2,6 +2,7 @@
 
 use anyhow::{Context as _, Result, ensure};
 use muster_membership::RestartPurpose;
+use muster_membership::timing::TIME_TO_VERIFY;
 use tokio::time::{sleep, timeout};
 
 use super::super::members::{self, RESPONSE_TIMEOUT};
@@ -9,6 +10,7 @@ use super::{elected, restart};
 use crate::sidecar::context::Context;
 use crate::sidecar::leadership::read_member;
 use crate::sidecar::maintenance::planned_restart::{self, TURN_TIMEOUT, catch_up};
+use crate::socket::server::LauncherState;
 use crate::volume::archive;
 
 /// Returns once the member takes clients again. The future must not be dropped before that.
@@ -40,6 +42,9 @@ async fn until_no_snapshot_is_sent(ctx: &Context) -> Result<()> {
 
 /// The member must have caught up: a snapshot that arrived after the copy would bring the leader's free pages back.
 async fn copy(ctx: &Context) -> Result<()> {
+    // The copy would block the comparison that follows each restart, and a long one would use up its attempts.
+    let mut launcher = ctx.launcher.watch();
+    _ = timeout(TIME_TO_VERIFY, launcher.wait_for(LauncherState::is_admitted)).await;
     let url = ctx.local_url();
     let (_, mut others) = members::read(ctx).await?;
     let own = timeout(RESPONSE_TIMEOUT, read_member(ctx, &url, |_| true)).await;
