@@ -11,9 +11,12 @@ use super::copies::{Copies, start, write};
 use super::other_data::{KEY, ODD, RIGHT, falsified, healed, reading, restore_uneven, start_and_heal, value_at};
 use crate::cluster::Cluster;
 use crate::ctx::Ctx;
+use crate::helm::{Helm, OPEN};
 use crate::judge::Settled;
 use crate::scenario::{Scenario, Tool, scenario};
+use crate::scenarios::shared::installation::Installation;
 use crate::scenarios::shared::many_keys::{COMPUTED_HASHES, fill, metric};
+use crate::scenarios::shared::plugin::Plugin;
 use crate::scenarios::shared::steps::etcd_of;
 use crate::wait::{holds, secs, until};
 use crate::{etcd, false_alarms, procs};
@@ -23,13 +26,27 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "other-data-stalled-agent", "a member with other data resumes, and its agent stalls for 9 s: no client of the Service gets that data", stalled_agent).within(600),
     scenario!(Hard, "other-data-under-writes", "a member of 40 MB lacks one write, and writes never pause: no client of the Service gets its data, and it replaces itself", missing_write).needs(&[Tool::ClientLoad, Tool::Delay]).within(600),
     scenario!(Hard, "other-data-two-gaps", "two members of 40 MB each lack a different write: the one with both keeps its data, and the status says that no majority agrees", two_gaps).needs(&[Tool::ClientLoad]).within(600),
+    scenario!(Hard, "chart-stalled-agent", "other-data-stalled-agent with the etcd chart", stalled_agent_in_chart).needs(&[Tool::Helm]).within(600),
+    scenario!(Hard, "chart-gap-under-writes", "other-data-under-writes with the etcd chart", missing_write_in_chart).needs(&[Tool::ClientLoad, Tool::Delay, Tool::Helm]).within(600),
+    scenario!(Hard, "chart-two-gaps", "other-data-two-gaps with the etcd chart, where doctor says so", two_gaps_in_chart).needs(&[Tool::ClientLoad, Tool::Helm]).within(600),
     scenario!(Hard, "other-data-last-write", "a member of 40 MB resumes with another last write, at equal revisions and with authentication: it replaces itself", other_last_write).needs(&[Tool::ClientLoad]).every_version().within(600),
     scenario!(Hard, "resumed-without-comparison", "a member resumes, and its agent reaches no other member's client port: the agent lets the pod turn ready", cannot_compare).within(300),
 ];
 
+const NO_MAJORITY: &str = "no majority agrees";
+
 async fn stalled_agent(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
-    let before = cluster.create(3).await?;
+    stall_the_agent(cluster, cluster.create(3).await?).await
+}
+
+async fn stalled_agent_in_chart(cx: &Ctx) -> Result<()> {
+    let (cluster, before) = install_chart(cx).await?;
+    stall_the_agent(cluster, before).await
+}
+
+async fn stall_the_agent(cluster: Cluster<'_>, before: Settled) -> Result<()> {
+    let cx = cluster.cx;
     let copies = restore_uneven(cluster, &[0], &[1, 2], 10).await?;
     let former = etcd_of(&cluster, 0)?.pid;
     let stall = async {
@@ -58,6 +75,17 @@ async fn stalled_agent(cx: &Ctx) -> Result<()> {
 
 async fn missing_write(cx: &Ctx) -> Result<()> {
     let (cluster, before) = create_with_gaps(cx).await?;
+    resume_under_writes(cluster, before).await
+}
+
+async fn missing_write_in_chart(cx: &Ctx) -> Result<()> {
+    let (cluster, before) = install_chart(cx).await?;
+    resume_under_writes(cluster, before).await
+}
+
+async fn resume_under_writes(cluster: Cluster<'_>, before: Settled) -> Result<()> {
+    let cx = cluster.cx;
+    prepare_for_gaps(&cluster).await?;
     cx.world.etcd.put(&cluster.address(0).await?, KEY, ODD).await?;
     cluster.lead_from(1).await?;
     cx.watch.pause(true);
@@ -86,6 +114,24 @@ async fn missing_write(cx: &Ctx) -> Result<()> {
 
 async fn two_gaps(cx: &Ctx) -> Result<()> {
     let (cluster, before) = create_with_gaps(cx).await?;
+    keep_both_writes(cluster, before, cluster.says("Degraded", NO_MAJORITY, secs(60))).await
+}
+
+async fn two_gaps_in_chart(cx: &Ctx) -> Result<()> {
+    let (cluster, before) = install_chart(cx).await?;
+    let (helm, plugin) = (None, Plugin::new(cx)?);
+    let installation = Installation { cluster, helm, plugin };
+    keep_both_writes(cluster, before, installation.doctor_says(NO_MAJORITY, 60)).await
+}
+
+/// `finding` waits until the administrator is told of the difference.
+async fn keep_both_writes(
+    cluster: Cluster<'_>,
+    before: Settled,
+    finding: impl Future<Output = Result<String>>,
+) -> Result<()> {
+    let cx = cluster.cx;
+    prepare_for_gaps(&cluster).await?;
     tokio::try_join!(write_except_at(&cluster, 1, "one"), write_except_at(&cluster, 2, "two"))?;
     write(&cluster, 0, 10).await?;
     start(&cluster, 0).await?;
@@ -95,7 +141,7 @@ async fn two_gaps(cx: &Ctx) -> Result<()> {
         Ok(())
     };
     holds("the member with both writes to keep them", secs(30), keeps_its_data).await?;
-    cx.note(cluster.says("Degraded", "no majority agrees", secs(60)).await?);
+    cx.note(finding.await?);
     let hashes = async || metric(&cluster.pod(1).await?.ip.context("no address")?, COMPUTED_HASHES).await;
     let computed = hashes().await?;
     holds("the members to stay, without further hashes", secs(40), async || {
@@ -142,17 +188,29 @@ async fn fill_past_quick_hashes(cluster: &Cluster<'_>) -> Result<()> {
     fill(cluster, "/live/", 4_000, 10_000).await
 }
 
-/// A cluster of 40 MB in which [`write_except_at`] works.
+/// A cluster in which [`write_except_at`] works.
 async fn create_with_gaps(cx: &Ctx) -> Result<(Cluster<'_>, Settled)> {
     let cluster = cx.cluster("demo");
     let mut manifest = cluster.manifest(3);
     manifest["spec"]["version"] = cx.world.versions.number("newest-3.6")?.into();
     cx.kubectl.apply(&manifest).await?;
-    let before = cluster.converged(3, secs(180)).await?;
-    cx.causes(Reason::MembersDiffer);
+    Ok((cluster, cluster.converged(3, secs(180)).await?))
+}
+
+/// The same from the etcd chart.
+async fn install_chart(cx: &Ctx) -> Result<(Cluster<'_>, Settled)> {
+    let cluster = cx.cluster("demo").without_tls().of_chart();
+    let tag = cx.world.versions.resolve("newest-3.6")?;
+    let values = format!("fullnameOverride=demo,image.tag={tag},replicaCount=3");
+    let helm = Helm::new(cx, "demo", "deploy/etcd-chart").await?;
+    helm.apply("install", &[OPEN, "--set", &values]).await?;
+    Ok((cluster, cluster.converged(3, secs(180)).await?))
+}
+
+async fn prepare_for_gaps(cluster: &Cluster<'_>) -> Result<()> {
+    cluster.cx.causes(Reason::MembersDiffer);
     cluster.put_data("before").await?;
-    fill_past_quick_hashes(&cluster).await?;
-    Ok((cluster, before))
+    fill_past_quick_hashes(cluster).await
 }
 
 /// Before 3.7, only the member that receives a transaction refuses it for a read at a future revision (etcd issue 18667).
