@@ -37,7 +37,7 @@ pub struct Network {
     /// the cluster's own pods can reach the peer and agent ports, and clientsFrom and
     /// metricsFrom control access for clients and metrics. Ports that your own
     /// containers declare stay open. A cluster that demands neither TLS nor a password
-    /// gets one only if either field is set, but keeps one that it has. With Disabled,
+    /// gets one only if clientsFrom is set, but keeps one that it has. With Disabled,
     /// there is no NetworkPolicy. Default: Enabled.
     #[serde(default)]
     pub policy: PolicyMode,

@@ -28,11 +28,10 @@ const OWN: [u16; 8] = [
     SNAPSHOT_PORT,
 ];
 
-/// Whether a missing NetworkPolicy is created. Policies add up, so in a default-deny namespace one that names no sources would admit
+/// Whether a missing NetworkPolicy is created. Policies add up, so in a default-deny namespace one that names no clients would admit
 /// everybody to an open etcd. One that exists stays, because the members and clients may depend on it.
 pub(super) fn is_created(cluster: &DesiredCluster) -> bool {
-    let network = &cluster.spec.network;
-    !cluster.is_open || !network.clients_from.is_empty() || !network.metrics_from.is_empty()
+    !cluster.is_open || !cluster.spec.network.clients_from.is_empty()
 }
 
 /// Builds the NetworkPolicy unless the spec disables it. No policy blocks the kubelet from the pods on its node.
@@ -142,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn an_open_cluster_gets_a_policy_only_if_the_spec_names_sources() {
+    fn an_open_cluster_gets_a_policy_only_if_the_spec_names_clients() {
         let apps = json!([{ "namespaceSelector": {} }]);
         for (spec, expected) in [
             (json!({ "size": 1, "tls": { "mode": "Disabled" } }), false),
@@ -150,6 +149,10 @@ mod tests {
             (
                 json!({ "size": 1, "tls": { "mode": "Disabled" }, "network": { "clientsFrom": apps } }),
                 true,
+            ),
+            (
+                json!({ "size": 1, "tls": { "mode": "Disabled" }, "network": { "metricsFrom": apps } }),
+                false,
             ),
             (json!({ "size": 1, "tls": {} }), true),
         ] {
