@@ -2,6 +2,7 @@
 
 mod applications;
 mod authentication;
+mod backup_access;
 mod login_token;
 mod password_tls;
 mod provided_passwords;
@@ -19,4 +20,5 @@ pub(super) const SCENARIOS: &[&[Scenario]] = &[
     authentication::SCENARIOS,
     provided_passwords::SCENARIOS,
     password_tls::SCENARIOS,
+    backup_access::SCENARIOS,
 ];

@@ -68,6 +68,8 @@ async fn migration(cx: &Ctx) -> Result<()> {
     retire(&new).await?;
     end(&new, &before).await?;
     auth_settled(&new, true).await?;
+    let key = cx.kubectl.get("secret/new-etcd-token-key").await?;
+    ensure!(key.is_none(), "the cluster has got signed tokens unasked");
     users_survive(&new).await
 }
 
