@@ -9,6 +9,7 @@ use futures::future::join_all;
 use k8s_openapi::api::core::v1::Node;
 use kube::{Api, ResourceExt as _};
 use muster_api::Names;
+use muster_api::protocol::workload::{self, AuthWish};
 
 use crate::etcd::all_figures;
 use crate::kubectl::Kubectl;
@@ -28,6 +29,8 @@ pub(crate) struct ClusterLook {
     pub(crate) names: Names,
     pub(crate) pods: PodsBySeat,
     pub(crate) detail: ClusterDetail,
+    /// Whether the agents are told to enable authentication. Unlike the status, this is known without a quorum.
+    pub(crate) requests_auth: bool,
     pub(crate) kubectl: Kubectl,
 }
 
@@ -89,6 +92,7 @@ pub(crate) async fn look(kubernetes: &ApiAccess, name: &str) -> Result<ClusterLo
         names,
         pods,
         detail,
+        requests_auth: set.is_some_and(|set| workload::auth(&set) == AuthWish::On),
         kubectl: kubernetes.kubectl.clone(),
     })
 }

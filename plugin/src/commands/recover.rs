@@ -69,8 +69,7 @@ pub(crate) async fn run(kubernetes: &ApiAccess, arguments: &RecoverArguments) ->
     let seat = planned.chosen.seat.clone();
     let look = &planned.look;
     let pod = look.names.seat_of_pod(&seat).and_then(|number| look.pods.get(&number));
-    let auth = look.cluster.status.as_ref().and_then(|status| status.auth.as_ref());
-    if let Some(notice) = pod.and_then(|pod| password_notice(pod, auth.is_some_and(|auth| auth.enabled))) {
+    if let Some(notice) = pod.and_then(|pod| password_notice(pod, look.requests_auth)) {
         print(&notice)?;
     }
     if !arguments.yes {

@@ -174,6 +174,11 @@ async fn lost_password(cx: &Ctx) -> Result<()> {
     fill_and_lose(&installation).await?;
     cx.kubectl.run_line("delete secret demo-etcd-root").await?;
     installation.install_with("", spec).await?;
+    installation.doctor_says("kubectl muster recover", 90).await?;
+    let unconfirmed = installation.plugin.run("recover demo").await?;
+    let notice = "Root gets the password in the Secret demo-etcd-root";
+    let said = String::from_utf8_lossy(&unconfirmed.stdout);
+    ensure!(said.contains(notice), "{unconfirmed:?}");
     recover_as_advised(&installation).await?;
     let password = String::from_utf8(secret(cx, "demo-etcd-root").await?["password"].clone())?;
     let login = format!("exec demo-0 -c etcd -- etcdctl --user root:{password} get before");
