@@ -9,8 +9,9 @@ use tonic::Code;
 use crate::member::{Member, NotCompared, TIMEOUT, own_header};
 
 /// The bytes of the largest response that is read. It has up to 1,000 revisions. Fragments would lift this limit, but etcd's time to
-/// make one grows with the square of its events (`sendFragments` in `v3rpc/watch.go`).
-const LARGEST_RESPONSE: usize = 8 << 20;
+/// make one grows with the square of its events (`sendFragments` in `v3rpc/watch.go`). Deletions take eight times their size once
+/// they are decoded, and an agent has 128 MiB for its comparisons with all other voters.
+const LARGEST_RESPONSE: usize = 4 << 20;
 
 /// A revision, and the digest of its events.
 type Digest = (i64, u64);

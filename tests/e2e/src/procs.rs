@@ -24,6 +24,13 @@ impl Process {
         PathBuf::from(format!("/proc/{}", self.pid))
     }
 
+    /// Its highest resident memory so far; `None` if it has exited.
+    pub(crate) fn peak_kibibytes(&self) -> Option<u64> {
+        let status = fs::read_to_string(self.folder().join("status")).ok()?;
+        let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
+        line.strip_suffix("kB")?.trim().parse().ok()
+    }
+
     /// The folder of its parent.
     pub(crate) fn parent(&self) -> Result<PathBuf> {
         let status = fs::read_to_string(self.folder().join("status"))?;

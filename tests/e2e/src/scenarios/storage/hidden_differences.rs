@@ -1,7 +1,7 @@
 //! Other data that a stalled agent, heavy writes or a database too large for a quick hash could hide.
 
 use anyhow::{Context as _, Result, ensure};
-use etcd_client::{GetOptions, Txn, TxnOp};
+use etcd_client::{DeleteOptions, GetOptions, Txn, TxnOp};
 use futures::future::try_join_all;
 use muster_api::Reason;
 use rustix::process::Signal;
@@ -13,10 +13,12 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::helm::{Helm, OPEN};
 use crate::judge::Settled;
+use crate::procs::Process;
 use crate::scenario::{Scenario, Tool, scenario};
 use crate::scenarios::shared::installation::Installation;
 use crate::scenarios::shared::many_keys::{COMPUTED_HASHES, fill, metric};
 use crate::scenarios::shared::plugin::Plugin;
+use crate::scenarios::shared::replace::replace_pod;
 use crate::scenarios::shared::steps::etcd_of;
 use crate::wait::{holds, secs, until};
 use crate::{etcd, false_alarms, procs};
@@ -30,6 +32,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-gap-under-writes", "other-data-under-writes with the etcd chart", missing_write_in_chart).needs(&[Tool::ClientLoad, Tool::Delay, Tool::Helm]).within(600),
     scenario!(Hard, "chart-two-gaps", "other-data-two-gaps with the etcd chart, where doctor says so", two_gaps_in_chart).needs(&[Tool::ClientLoad, Tool::Helm]).within(600),
     scenario!(Hard, "other-data-last-write", "a member of 40 MB resumes with another last write, at equal revisions and with authentication: it replaces itself", other_last_write).needs(&[Tool::ClientLoad]).every_version().within(600),
+    scenario!(Hard, "compared-deletion", "the last revision deletes as many keys as a comparison reads, and then more: the agent stays well within its memory limit", large_deletion).needs(&[Tool::ClientLoad]).within(600),
     scenario!(Hard, "resumed-without-comparison", "a member resumes, and its agent reaches no other member's client port: the agent lets the pod turn ready", cannot_compare).within(300),
 ];
 
@@ -182,6 +185,32 @@ async fn cannot_compare(cx: &Ctx) -> Result<()> {
         Ok(())
     })
     .await
+}
+
+/// A deletion's events are the smallest, so they grow the most when the agent decodes them.
+async fn large_deletion(cx: &Ctx) -> Result<()> {
+    let cluster = cx.cluster("demo");
+    cluster.create(3).await?;
+    let peak = || {
+        let agents =
+            procs::find(|process| process.is_agent_worker_in(&cx.namespace) && process.has("HOSTNAME", "demo-0"))?;
+        agents.first().and_then(Process::peak_kibibytes).context("no agent")
+    };
+    let usual = peak()?;
+    fill_past_quick_hashes(&cluster).await?;
+    for keys in [200_000, 400_000] {
+        fill(&cluster, "k", keys, 1).await?;
+        let prefix = DeleteOptions::new().with_prefix();
+        cluster.client().await?.delete("k", Some(prefix)).await?;
+        replace_pod(&cluster, 0).await?;
+        let growth = peak()?.saturating_sub(usual) / 1_024;
+        cx.note(format!("{keys} deletions took {growth} MiB"));
+        ensure!(growth < 80, "the limit is 128 MiB");
+    }
+    for pod in cluster.pods().await?.values() {
+        ensure!(pod.restarts.iter().all(|(_, count)| *count == 0), "{pod:?}");
+    }
+    Ok(())
 }
 
 async fn fill_past_quick_hashes(cluster: &Cluster<'_>) -> Result<()> {

@@ -24,12 +24,7 @@ impl PodWatch {
                 .insert(pod.uid, pod.restarts.iter().map(|(_, count)| count).sum());
         }
         for agent in procs::find(|process| process.is_agent_worker_in(&cluster.cx.namespace))? {
-            // The agent may just have exited.
-            let status = std::fs::read_to_string(agent.folder().join("status")).unwrap_or_default();
-            let peak = status
-                .lines()
-                .find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB")?.trim().parse().ok());
-            self.peak_kibibytes = self.peak_kibibytes.max(peak.unwrap_or(0));
+            self.peak_kibibytes = self.peak_kibibytes.max(agent.peak_kibibytes().unwrap_or(0));
         }
         Ok(())
     }
