@@ -8,6 +8,7 @@ use crate::cluster::Cluster;
 use crate::ctx::Ctx;
 use crate::scenario::{Scenario, scenario};
 use crate::scenarios::shared::backups;
+use crate::scenarios::shared::replace::set_options;
 use crate::scenarios::shared::stranger::stays_locked_out;
 use crate::scenarios::shared::users::auth_settled;
 use crate::wait::secs;
@@ -68,6 +69,8 @@ async fn migration(cx: &Ctx) -> Result<()> {
     retire(&new).await?;
     end(&new, &before).await?;
     auth_settled(&new, true).await?;
+    cx.step("the next rollout does not change the kind of login tokens");
+    set_options(&new, &["--log-level=warn"]).await?;
     let key = cx.kubectl.get("secret/new-etcd-token-key").await?;
     ensure!(key.is_none(), "the cluster has got signed tokens unasked");
     users_survive(&new).await
