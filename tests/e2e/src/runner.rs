@@ -135,7 +135,8 @@ async fn watched(cx: &Ctx, scenario: &Scenario, at_a_time: usize) -> Vec<String>
 
 /// A failure's line has its first problem, because the summary of a long log keeps only that line.
 fn print_outcome(outcome: &Outcome) {
-    let (title, took) = (&outcome.title, outcome.took.as_secs_f64());
+    let title = &outcome.title;
+    let took = outcome.took.as_secs_f64();
     match outcome.problems.first() {
         None => println!("--- {title} passed in {took:.1} s"),
         Some(problem) => println!("--- {title} FAILED in {took:.1} s: {}", problem.replace('\n', " ")),

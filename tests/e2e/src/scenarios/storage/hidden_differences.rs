@@ -56,8 +56,7 @@ async fn stall_the_agent(cluster: Cluster<'_>, before: Settled) -> Result<()> {
         while !etcd_of(&cluster, 0).is_ok_and(|etcd| etcd.pid != former) {
             sleep(secs(1) / 200).await;
         }
-        let agent =
-            procs::find(|process| process.is_agent_worker_in(&cx.namespace) && process.has("HOSTNAME", "demo-0"))?;
+        let agent = agent_of_seat_0(cx)?;
         agent.iter().try_for_each(|process| process.signal(Signal::STOP))?;
         until("its etcd to serve the other data", secs(60), async || {
             let value = value_at(&cluster.address(0).await?).await?;
@@ -122,16 +121,19 @@ async fn two_gaps(cx: &Ctx) -> Result<()> {
 
 async fn two_gaps_in_chart(cx: &Ctx) -> Result<()> {
     let (cluster, before) = install_chart(cx).await?;
-    let (helm, plugin) = (None, Plugin::new(cx)?);
-    let installation = Installation { cluster, helm, plugin };
+    let installation = Installation {
+        cluster,
+        helm: None,
+        plugin: Plugin::new(cx)?,
+    };
     keep_both_writes(cluster, before, installation.doctor_says(NO_MAJORITY, 60)).await
 }
 
-/// `finding` waits until the administrator is told of the difference.
+/// `report` waits until the administrator is told of the difference.
 async fn keep_both_writes(
     cluster: Cluster<'_>,
     before: Settled,
-    finding: impl Future<Output = Result<String>>,
+    report: impl Future<Output = Result<String>>,
 ) -> Result<()> {
     let cx = cluster.cx;
     prepare_for_gaps(&cluster).await?;
@@ -144,7 +146,7 @@ async fn keep_both_writes(
         Ok(())
     };
     holds("the member with both writes to keep them", secs(30), keeps_its_data).await?;
-    cx.note(finding.await?);
+    cx.note(report.await?);
     let hashes = async || metric(&cluster.pod(1).await?.ip.context("no address")?, COMPUTED_HASHES).await;
     let computed = hashes().await?;
     holds("the members to stay, without further hashes", secs(40), async || {
@@ -192,8 +194,7 @@ async fn large_deletion(cx: &Ctx) -> Result<()> {
     let cluster = cx.cluster("demo");
     cluster.create(3).await?;
     let peak = || {
-        let agents =
-            procs::find(|process| process.is_agent_worker_in(&cx.namespace) && process.has("HOSTNAME", "demo-0"))?;
+        let agents = agent_of_seat_0(cx)?;
         agents.first().and_then(Process::peak_kibibytes).context("no agent")
     };
     let usual = peak()?;
@@ -211,6 +212,10 @@ async fn large_deletion(cx: &Ctx) -> Result<()> {
         ensure!(pod.restarts.iter().all(|(_, count)| *count == 0), "{pod:?}");
     }
     Ok(())
+}
+
+fn agent_of_seat_0(cx: &Ctx) -> Result<Vec<Process>> {
+    procs::find(|process| process.is_agent_worker_in(&cx.namespace) && process.has("HOSTNAME", "demo-0"))
 }
 
 async fn fill_past_quick_hashes(cluster: &Cluster<'_>) -> Result<()> {
