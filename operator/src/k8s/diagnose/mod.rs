@@ -52,9 +52,13 @@ impl Obstacle {
             "unbound immediate PersistentVolumeClaims",
             "did not have enough free storage",
             "didn't find available persistent volumes",
-            "persistentvolumeclaims \"",
         ];
-        self.reason == Reason::ProvisioningFailed || signs.iter().any(|words| self.clause.contains(words))
+        match self.reason {
+            Reason::ProvisioningFailed => true,
+            Reason::FailedCreate => self.clause.contains("persistentvolumeclaims \""),
+            Reason::Unschedulable => signs.iter().any(|words| self.clause.contains(words)),
+            _ => false,
+        }
     }
 
     /// Whether the kubelet does not find the path of a `local` or `hostPath` volume, as on a node that has a new disk.
@@ -62,5 +66,29 @@ impl Obstacle {
         let has = |words: &str| self.clause.contains(words);
         let is_missing = has("NewMounter initialization failed") && has("does not exist");
         self.reason == Reason::FailedMount && (is_missing || has("hostPath type check failed"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pvc_awaits_its_volume_if_it_is_refused_or_unbound() {
+        let refused = "persistentvolumeclaims \"data-db-0\" is forbidden: exceeded quota: q";
+        assert!(Obstacle::new(Reason::FailedCreate, refused).awaits_volume());
+        let unbound = "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims";
+        assert!(Obstacle::new(Reason::Unschedulable, unbound).awaits_volume());
+        assert!(Obstacle::new(Reason::ProvisioningFailed, "no such storage class").awaits_volume());
+    }
+
+    #[test]
+    fn another_error_that_names_the_pvc_is_no_reason_to_replace_it() {
+        let unread = "failed to fetch PVC from API server: persistentvolumeclaims \"data-db-0\" is forbidden: \
+                      no relationship found between node 'a' and this object";
+        assert!(!Obstacle::new(Reason::FailedMount, unread).awaits_volume());
+        let conflict = "running PreBind plugin \"VolumeBinding\": Operation cannot be fulfilled on \
+                        persistentvolumeclaims \"data-db-0\": the object has been modified";
+        assert!(!Obstacle::new(Reason::Unschedulable, conflict).awaits_volume());
     }
 }
