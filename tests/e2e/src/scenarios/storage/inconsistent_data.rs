@@ -188,11 +188,16 @@ fn falsify(cluster: &Cluster<'_>, seat: u32) -> Result<()> {
         .folder()
         .join("root/var/lib/etcd/data/member/snap/db");
     let bytes = std::fs::read(&database).with_context(|| database.display().to_string())?;
-    let file = OpenOptions::new().write(true).open(&database)?;
+    let file = OpenOptions::new().read(true).write(true).open(&database)?;
     let places = bytes.windows(WRITTEN.len()).enumerate();
     let places: Vec<_> = places.filter(|(_, bytes)| *bytes == WRITTEN.as_bytes()).collect();
     for (at, _) in places {
-        file.write_all_at(READ.as_bytes(), at as u64)?;
+        // The value is also in free pages, which etcd may have reused during the search.
+        let mut present = [0; WRITTEN.len()];
+        file.read_exact_at(&mut present, at as u64)?;
+        if present == WRITTEN.as_bytes() {
+            file.write_all_at(READ.as_bytes(), at as u64)?;
+        }
     }
     Ok(())
 }
