@@ -32,7 +32,7 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     scenario!(Hard, "chart-gap-under-writes", "other-data-under-writes with the etcd chart", missing_write_in_chart).needs(&[Tool::ClientLoad, Tool::Delay, Tool::Helm]).within(600),
     scenario!(Hard, "chart-two-gaps", "other-data-two-gaps with the etcd chart, where doctor says so", two_gaps_in_chart).needs(&[Tool::ClientLoad, Tool::Helm]).within(600),
     scenario!(Hard, "other-data-last-write", "a member of 40 MB resumes with another last write, at equal revisions and with authentication: it replaces itself", other_last_write).needs(&[Tool::ClientLoad]).every_version().within(600),
-    scenario!(Hard, "compared-deletion", "the last revision deletes as many keys as a comparison reads, and then more: the agent stays well within its memory limit", large_deletion).needs(&[Tool::ClientLoad]).within(600),
+    scenario!(Hard, "compared-deletion", "the last revision deletes as many keys as a comparison reads, and then more: the agent stays well within its memory limit", large_deletion).needs(&[Tool::ClientLoad]).alone().within(600),
     scenario!(Hard, "resumed-without-comparison", "a member resumes, and its agent reaches no other member's client port: the agent lets the pod turn ready", cannot_compare).within(300),
 ];
 
