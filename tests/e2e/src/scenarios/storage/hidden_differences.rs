@@ -129,7 +129,7 @@ async fn two_gaps_in_chart(cx: &Ctx) -> Result<()> {
     keep_both_writes(cluster, before, installation.doctor_says(NO_MAJORITY, 60)).await
 }
 
-/// `report` waits until the administrator is told of the difference.
+/// `report` waits until the difference is reported to the administrator.
 async fn keep_both_writes(
     cluster: Cluster<'_>,
     before: Settled,
